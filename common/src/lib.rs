@@ -63,7 +63,7 @@ pub use machine::{Machine, Transmit, Wakeup};
 #[cfg(feature = "io")]
 pub use node::{
     Call, Direct, DirectoryError, DirectoryProblem, Error, GivenUp, Group, GroupError, GroupEvent,
-    GroupOptions, Node, NodeBuilder, Replica, ReplicaError, ReplicaOptions, TimedOut, TrySendError,
+    GroupOptions, Node, NodeBuilder, Replica, ReplicaError, ReplicaOptions, Request, TimedOut, TrySendError,
     ViewChange,
 };
 pub use order::Order;

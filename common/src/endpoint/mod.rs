@@ -9,6 +9,7 @@ mod cards;
 mod casts;
 mod conversations;
 mod counting;
+mod direct;
 mod discovery;
 mod events;
 mod flow;
@@ -23,6 +24,7 @@ mod reachability;
 mod receive;
 mod refusals;
 mod relay;
+mod requests;
 mod rest;
 mod schedule;
 mod secret;
@@ -47,10 +49,14 @@ pub use crate::mesh::Latency;
 pub use api::{Config, Correspondent, FoundGroup, JoinError, JoinGroup, KnownGroup, Stats, Traffic};
 pub use app_datagrams::ReceivedDatagram;
 #[doc(hidden)]
+pub use direct::{DirectKind, RequestNumber, Tag};
+#[doc(hidden)]
 pub use handles::Handles;
 pub use inspection::LastAudit;
 pub use links::{BadLink, PeerLink};
 pub use opening::{Listing, Opening, founding_delay};
+#[doc(hidden)]
+pub use requests::Requests;
 pub use versions::ForeignDatagram;
 
 use crate::base::address::Addresses;

@@ -4,7 +4,7 @@ use super::cast_keys::Casting;
 use super::deliveries::Beginning;
 use super::history::catch_up::Sources;
 use super::{ActiveView, Cause, Delivery, Departure, Event, Group};
-use crate::base::id::{UserName, ViewId};
+use crate::base::id::{MemberId, UserName, ViewId};
 use crate::base::logging;
 use crate::base::time::Instant;
 use crate::membership::{self, Installed};
@@ -39,6 +39,7 @@ impl Group {
         }
         let (order, me) = (self.membership.order(), self.membership.me().id);
         self.joined = true;
+        self.note_together(&installed, former);
         self.live = ActiveView::new(now, mesh, self.id, &installed.view, me, order, installed.position);
         if let Some(live) = &mut self.live {
             live.order.set_proposal_rule(self.proposal_rule);
@@ -83,6 +84,19 @@ impl Group {
             live.multicast.set_backlog(now, self.deliveries.backlog() as u64);
         }
         self.pump(now);
+    }
+
+    fn note_together(&mut self, installed: &Installed, former: Option<ViewId>) {
+        let before = std::mem::take(&mut self.together_since);
+        for (member, &origin) in installed.view.members.iter().zip(&installed.origins) {
+            let since = before.get(&member.id).filter(|_| origin == former);
+            self.together_since.insert(member.id, since.copied().unwrap_or(installed.view.id));
+        }
+    }
+
+    /// Whether a member has had the same views as this one, from the view `since` on.
+    pub(crate) fn has_stayed(&self, member: MemberId, since: ViewId) -> bool {
+        self.together_since.get(&member).is_some_and(|&first| first <= since)
     }
 }
 

@@ -29,6 +29,7 @@ mod traffic;
 mod unread;
 mod vector_clock;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::base::address::Addresses;
@@ -112,6 +113,8 @@ pub struct Group {
     deliveries_max: usize,
     /// Last message that each member of the view sent before it, as far as known; 0 for none.
     before: Known,
+    /// For each member of the view, the view since which it has been in all of this member's, and in no others.
+    together_since: BTreeMap<MemberId, ViewId>,
     /// Since when history from outside the group has waited for the current view.
     outside_waits_since: Option<Instant>,
     /// Counters of the views before the current one.
@@ -150,6 +153,7 @@ impl Group {
             deliveries: Deliveries::new(name, History::new(settings.history, former)),
             deliveries_max: settings.deliveries.clamp(1, DELIVERIES_MAX),
             before: Known::new(),
+            together_since: BTreeMap::new(),
             outside_waits_since: None,
             former_counts: Counts::default(),
             notices: GroupNotices::new(settings.suspect_after),

@@ -19,7 +19,6 @@ pub struct GroupKey([u8; 32]);
 pub struct KeyProof([u8; 32]);
 
 impl KeyProof {
-    #[cfg(feature = "io")]
     pub(crate) fn to_bytes(self) -> [u8; 32] {
         self.0
     }

@@ -73,9 +73,10 @@ impl From<GroupError> for Error {
             GroupError::Failed(reason) => return Error::Stopped(reason),
             GroupError::Unread(_) => ErrorKind::WouldBlock,
             GroupError::Stuck { .. } | GroupError::TimedOut(_) => ErrorKind::TimedOut,
-            GroupError::NoSuchMember { .. } | GroupError::Refused { .. } | GroupError::Removed { .. } => {
-                ErrorKind::Other
-            }
+            GroupError::NoSuchMember { .. }
+            | GroupError::Unanswered { .. }
+            | GroupError::Refused { .. }
+            | GroupError::Removed { .. } => ErrorKind::Other,
         };
         Error::System(io::Error::new(kind, error))
     }

@@ -1,14 +1,17 @@
 //! The handle of one group.
 
+use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
+use bytes::Bytes;
 use futures_core::Stream;
 
 use super::call::{Call, call};
-use super::queues::{Attempt, Awaits, Inbox, Outbox, Shared, Whole};
-use super::{GivenUp, GroupError, GroupEvent, Node, TrySendError};
+use super::queues::{Answers, Asked, Asking, Attempt, Awaits, Inbox, Outbox, Shared, Whole};
+use super::{GivenUp, GroupError, GroupEvent, Node, Request, TrySendError};
 use crate::base::id::{GroupName, MessageId, UserName};
 use crate::endpoint::ViewInfo;
 
@@ -143,6 +146,73 @@ impl Group {
         self.attempt(Awaits::Room, move |outbox| outbox.push_direct(member, message.as_ref()))
     }
 
+    /// Sends a request to one member of the current view, and returns its answer. That member gets a
+    /// [`GroupEvent::Request`], after this one's earlier messages of [`Group::send_to`].
+    ///
+    /// ```no_run
+    /// # fn ask(group: decury::Group, bob: decury::UserName) -> Result<(), decury::GroupError> {
+    /// let load = group.ask(bob, "load?").within(std::time::Duration::from_secs(5))?;
+    /// # Ok(()) }
+    /// ```
+    ///
+    /// Give the call a time limit, because a member need not answer. Once the call is dropped, its answer is dropped
+    /// too. A request is never repeated.
+    ///
+    /// The answer needs no reader of this member's events. But two members who ask each other from their event loops
+    /// read nothing meanwhile, and wait until the time is up. Ask from another thread or task.
+    ///
+    /// # Errors
+    ///
+    /// [`GroupError::Unanswered`] with the first view without that member. [`GroupError::Size`],
+    /// [`GroupError::NoSuchMember`], or the reason why the stay is over.
+    pub fn ask<M: AsRef<[u8]> + Unpin>(
+        &self,
+        member: UserName,
+        request: M,
+    ) -> Call<impl Future<Output = Result<Bytes, GroupError>> + Unpin> {
+        let mut asking = Asking::new(&self.0.outbox);
+        call(move |cx| {
+            let ask = |outbox: &mut Outbox| outbox.ask(member, request.as_ref());
+            let answer = ready!(self.poll_answers(&mut asking, cx, ask))?.remove(&member).flatten();
+            Poll::Ready(answer.ok_or(GroupError::Unanswered { group: self.0.name, member }))
+        })
+    }
+
+    /// Asks each other member of the current view like [`Group::ask`], and returns their answers by name.
+    ///
+    /// The call ends when all have answered or are gone, or after `time`. Members without an answer have `None`. While
+    /// the group is being joined, there is no one to ask.
+    ///
+    /// # Errors
+    ///
+    /// [`GroupError::Size`], or the reason why the stay is over.
+    pub fn ask_all<M: AsRef<[u8]> + Unpin>(
+        &self,
+        request: M,
+        time: Duration,
+    ) -> Call<impl Future<Output = Result<BTreeMap<UserName, Option<Bytes>>, GroupError>> + Unpin> {
+        let mut asking = Asking::new(&self.0.outbox);
+        let clock = &self.0.node.0.shared.clock;
+        call(move |cx| {
+            self.poll_answers(&mut asking, cx, |outbox| outbox.ask_all(request.as_ref(), clock.now() + time))
+        })
+    }
+
+    /// Answers a request of this group. Returns as soon as the answer is queued.
+    ///
+    /// Only the first answer counts. It is dropped without an error if the asking member is gone or waits no longer.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Group::send`].
+    pub fn answer<M: AsRef<[u8]> + Unpin>(
+        &self,
+        request: &Request,
+        answer: M,
+    ) -> Call<impl Future<Output = Result<(), GroupError>> + Unpin> {
+        self.attempt(Awaits::Room, move |outbox| outbox.push_answer(request, answer.as_ref()))
+    }
+
     /// Waits until all members that remain hold the messages sent so far, and the others have read those of
     /// [`Group::send_to`].
     ///
@@ -190,6 +260,17 @@ impl Group {
     pub fn shutdown(&self) -> Call<impl Future<Output = Result<GivenUp, GroupError>> + Unpin> {
         self.0.leave();
         call(|cx| self.0.outbox.lock().poll_end(cx))
+    }
+
+    fn poll_answers(
+        &self,
+        asking: &mut Asking<'_>,
+        cx: &Context<'_>,
+        ask: impl FnOnce(&mut Outbox) -> Result<Asked, GroupError>,
+    ) -> Poll<Result<Answers, GroupError>> {
+        let (answers, needs_turn) = asking.poll(cx, ask);
+        self.0.node.0.shared.wake_if(needs_turn);
+        answers
     }
 
     #[inline]

@@ -11,7 +11,9 @@ use crate::node::TimedOut;
 use crate::node::limits::INBOX_BYTES;
 use crate::wire::membership::Refusal;
 
-/// The reason why a call of a [`Group`](super::Group) has failed. A message whose call fails is not sent.
+/// The reason why a call of a [`Group`](super::Group) has failed.
+///
+/// A message whose call fails is not sent. A request may have been.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum GroupError {
@@ -24,6 +26,14 @@ pub enum GroupError {
         /// The group.
         group: GroupName,
         /// The receiver.
+        member: UserName,
+    },
+    /// The member of a [request](super::Group::ask) has left, crashed or been cut off before its answer came.
+    #[error("{member} of #{group} was gone before answering, and may have read the request")]
+    Unanswered {
+        /// The group.
+        group: GroupName,
+        /// The member who was asked.
         member: UserName,
     },
     /// No one reads this member's events, and no more can be set aside.

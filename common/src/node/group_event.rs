@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 use bytes::Bytes;
 
-use crate::base::id::{UserName, ViewId};
-use crate::endpoint::{Batch, Cause, Message, ViewMember};
+use crate::base::id::{Incarnation, UserName, ViewId};
+use crate::endpoint::{Batch, Cause, Message, RequestNumber, ViewMember};
 use crate::order::Order;
 
 /// An event of one group.
@@ -22,6 +22,8 @@ pub enum GroupEvent {
     Batch(Batch),
     /// A message to this member alone. It has no place in the group's order.
     Direct(Direct),
+    /// Such a message whose sender waits for [`Group::answer`](super::Group::answer).
+    Request(Request),
     /// A message from before this node joined, or from another side of a partition. It follows a view.
     History(Message),
     /// Some history is missing: it is no longer stored, or its holders are out of reach.
@@ -97,6 +99,26 @@ pub struct Direct {
 }
 
 impl Direct {
+    /// Returns the content as text. Invalid characters become `\u{fffd}`.
+    pub fn text(&self) -> Cow<'_, str> {
+        String::from_utf8_lossy(&self.payload)
+    }
+}
+
+/// A request from [`Group::ask`](super::Group::ask) or [`Group::ask_all`](super::Group::ask_all).
+///
+/// It can be answered later and from any thread, or dropped.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Request {
+    /// The sender's name.
+    pub from: UserName,
+    /// The request's content.
+    pub payload: Bytes,
+    pub(super) node: Incarnation,
+    pub(super) number: RequestNumber,
+}
+
+impl Request {
     /// Returns the content as text. Invalid characters become `\u{fffd}`.
     pub fn text(&self) -> Cow<'_, str> {
         String::from_utf8_lossy(&self.payload)

@@ -41,7 +41,7 @@ pub use error::Error;
 pub use given_up::GivenUp;
 pub use group::Group;
 pub use group_error::{GroupError, TrySendError};
-pub use group_event::{Direct, GroupEvent, ViewChange};
+pub use group_event::{Direct, GroupEvent, Request, ViewChange};
 pub use group_options::GroupOptions;
 pub use replica::{DirectoryError, DirectoryProblem, Replica, ReplicaError, ReplicaOptions};
 
@@ -98,8 +98,8 @@ use shared::SharedNode;
 /// its peers, and only the senders in the reader's group wait, once its queue is full. The logger may block too, or call the
 /// node. If 4,096 records wait for it, further ones are dropped and counted.
 ///
-/// There are three limits to this. A waker must not block. Unread messages of [`Group::send_to`] hold up further ones
-/// between the same two nodes, those of replicas included. And a call that is not waiting holds a lock for some
+/// There are three limits to this. A waker must not block. Unread requests and messages of [`Group::send_to`] hold up further
+/// ones between the same two nodes, and also answers and those of replicas. And a call that is not waiting holds a lock for some
 /// microseconds, so a debugger that stops only this thread just then stops the node, as it would inside the allocator.
 ///
 /// # Limits

@@ -13,11 +13,11 @@ pub(crate) fn node(name: &str, peers: &[&Node]) -> Node {
     peers.iter().fold(node, |node, peer| node.peer(&peer.address().to_string())).start().unwrap()
 }
 
-fn until<T>(group: &Group, pick: impl FnMut(GroupEvent) -> Option<T>) -> T {
+pub(crate) fn until<T>(group: &Group, pick: impl FnMut(GroupEvent) -> Option<T>) -> T {
     std::iter::repeat_with(|| group.next().within(PATIENCE).unwrap()).find_map(pick).unwrap()
 }
 
-fn sees(group: &Group, members: usize) -> ViewChange {
+pub(crate) fn sees(group: &Group, members: usize) -> ViewChange {
     until(group, |event| match event {
         GroupEvent::View(view) if view.members.len() == members => Some(view),
         _ => None,

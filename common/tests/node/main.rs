@@ -6,6 +6,7 @@ mod ending;
 mod flow;
 mod groups;
 mod replicas;
+mod requests;
 mod waiting;
 
 use std::fmt::Debug;

@@ -1,4 +1,4 @@
-//! Messages to single members. They travel in the private conversation of two nodes, behind a tag for their group.
+//! Messages to single members, from the outbox until their receivers have read them.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -6,48 +6,40 @@ use bytes::Bytes;
 
 use super::inbox::Inbox;
 use super::waiters::Shared;
-use crate::base::id::{GroupId, Incarnation, MemberId, MessageId, UserName};
-use crate::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
+use crate::base::id::{Incarnation, MemberId, MessageId, UserName};
 use crate::base::time::Instant;
-use crate::endpoint::{Endpoint, ViewInfo, ViewMember};
-use crate::identity::GroupKey;
+use crate::endpoint::{DirectKind, Endpoint, RequestNumber, ViewInfo, ViewMember};
 
-/// The beginning of a tag. No private message of the programs begins with these bytes.
-const MAGIC: [u8; 4] = *b"\xffgrp";
-/// Bytes of a tag: the magic, the group's id, and in a closed group the proof that the sender has the key.
-pub(super) const TAG: usize = MAGIC.len() + 8 + 16;
-
-const _: () = assert!(TAG + MESSAGE_MAX <= PAYLOAD_MAX);
-
-/// Returns the tag of a node's messages in a group.
-pub(super) fn tag(group: GroupId, key: Option<GroupKey>, sender: Incarnation) -> [u8; TAG] {
-    let mut tag = [0; TAG];
-    let proof = key.map(|key| key.prove(sender).to_bytes()).unwrap_or_default();
-    let parts = MAGIC.into_iter().chain(group.0.to_le_bytes()).chain(proof);
-    tag.iter_mut().zip(parts).for_each(|(byte, part)| *byte = part);
-    tag
+/// A message to one member, or an answer, in the outbox.
+#[derive(Clone, Debug)]
+pub(super) struct Outgoing {
+    pub(super) to: Receiver,
+    pub(super) content: Bytes,
+    /// The first request that was queued after it, and must not overtake it.
+    pub(super) next_request: RequestNumber,
 }
 
-/// Returns the group that a private message claims to belong to.
-pub(super) fn group_of(payload: &[u8]) -> Option<GroupId> {
-    let (id, _) = payload.strip_prefix(&MAGIC).filter(|_| payload.len() > TAG)?.split_first_chunk()?;
-    Some(GroupId(u64::from_le_bytes(*id)))
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Receiver {
+    Member(ViewMember),
+    /// The node that has sent this request.
+    Asker(Incarnation, RequestNumber),
 }
 
-/// One group's direct messages that their receivers have not read.
+/// One group's direct messages and answers that their receivers have not read.
 #[derive(Debug, Default)]
 pub(super) struct Unconfirmed {
     /// Number of messages that have left the outbox.
     passed: u64,
-    /// The messages by their ids in the conversations, each with its number and its receiver.
-    open: BTreeMap<MessageId, (u64, ViewMember)>,
+    /// The messages by their ids in the conversations, each with its number, its receiver and its kind.
+    open: BTreeMap<MessageId, (u64, ViewMember, DirectKind)>,
 }
 
 impl Unconfirmed {
-    /// Notes the next message. Without an id, it needs no more care.
-    pub(super) fn push(&mut self, id: Option<MessageId>, to: ViewMember) {
+    /// Notes the next message. Unless it is on its way to another node, it needs no more care.
+    pub(super) fn push(&mut self, sent: Option<(MessageId, ViewMember, DirectKind)>) {
         self.passed += 1;
-        self.open.extend(id.map(|id| (id, (self.passed, to))));
+        self.open.extend(sent.map(|(id, to, kind)| (id, (self.passed, to, kind))));
     }
 
     pub(super) fn len(&self) -> usize {
@@ -56,7 +48,7 @@ impl Unconfirmed {
 
     /// Returns the number of the first messages that need no more care.
     pub(super) fn settled(&self) -> u64 {
-        self.open.values().map(|&(number, _)| number - 1).min().unwrap_or(self.passed)
+        self.open.values().map(|&(number, ..)| number - 1).min().unwrap_or(self.passed)
     }
 
     /// Returns a number that changes with every progress.
@@ -64,17 +56,17 @@ impl Unconfirmed {
         2 * self.passed - self.open.len() as u64
     }
 
-    /// Forgets a message. Returns whether it was one of these.
+    /// Forgets a message. Returns whether it was one of these, and no answer: the loss of that is for its asker to learn.
     pub(super) fn remove(&mut self, id: MessageId) -> bool {
-        self.open.remove(&id).is_some()
+        self.open.remove(&id).is_some_and(|(.., kind)| kind == DirectKind::Message)
     }
 
-    /// Forgets the messages to former members, and returns their number for each.
+    /// Forgets the messages to former members, and returns their number for each, without answers.
     pub(super) fn remove_gone(&mut self, view: &ViewInfo) -> BTreeMap<UserName, usize> {
         let mut gone = BTreeMap::new();
-        self.open.retain(|_, (_, to)| {
+        self.open.retain(|_, (_, to, kind)| {
             let stays = view.members.iter().any(|member| member.id == to.id);
-            if !stays {
+            if !stays && *kind == DirectKind::Message {
                 *gone.entry(to.name).or_default() += 1;
             }
             stays
@@ -93,7 +85,7 @@ pub(super) type Place = (Shared<Inbox>, u64);
 pub(super) struct Arrivals(BTreeMap<MemberId, VecDeque<(u64, Option<Place>)>>);
 
 impl Arrivals {
-    /// Notes a message. Without a place, a tenant has taken it, or its group is not open here.
+    /// Notes a message. Without a place, a tenant or a call has taken it, or it is dropped.
     pub(super) fn push(&mut self, id: MessageId, place: Option<Place>) {
         self.0.entry(id.sender).or_default().push_back((id.count, place));
     }
@@ -115,9 +107,4 @@ impl Arrivals {
         });
         has_confirmed
     }
-}
-
-/// Puts a tag before a message.
-pub(super) fn tagged(tag: &[u8; TAG], message: &[u8]) -> Bytes {
-    [tag, message].concat().into()
 }

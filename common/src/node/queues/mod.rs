@@ -4,6 +4,7 @@
 //! under a short lock. The node's thread moves whole batches between these and the endpoint. All of it is a state machine
 //! that gets the time as an argument.
 
+mod asking;
 mod audience;
 mod direct;
 mod inbox;
@@ -25,8 +26,9 @@ use super::limits::CHECK_EVERY;
 use super::{Error, GivenUp, GroupError};
 use crate::base::id::{GroupName, MessageId, UserName};
 use crate::base::time::Instant;
-use crate::endpoint::{Endpoint, Event, Opening};
+use crate::endpoint::{Endpoint, Event, Opening, Tag};
 use crate::machine::{Machine as _, Wakeup};
+pub(super) use asking::{Answers, Asked, Asking};
 pub(super) use audience::Audience;
 use direct::Arrivals;
 use inbox::Content;
@@ -182,7 +184,7 @@ impl Queues {
 
     /// Puts a private message into the inbox of its group, or of the node.
     fn route(&mut self, now: Instant, from: UserName, id: MessageId, payload: Bytes, event: Event) {
-        let group = direct::group_of(&payload);
+        let group = Tag::group_of(&payload);
         let stay = self.stays.iter().find(|stay| Some(stay.id) == group && stay.audience.is_some());
         // Each conversation has a limit, but a peer can begin one after the other.
         if stay.map_or(&self.inbox, |stay| &stay.inbox).lock().is_overfull() {
@@ -215,7 +217,10 @@ impl Queues {
     pub(super) fn poll_timeout(&self) -> Option<Wakeup> {
         let check =
             self.check_at.map(|at| Wakeup { at, reason: "node: check the progress of waiting calls" });
-        let tenants = self.stays.iter().map(|stay| Some(stay.running_tenant()?.poll_timeout()));
-        tenants.chain([check]).fold(self.endpoint.poll_timeout(), Wakeup::earliest)
+        self.stays
+            .iter()
+            .map(Stay::poll_timeout)
+            .chain([check])
+            .fold(self.endpoint.poll_timeout(), Wakeup::earliest)
     }
 }

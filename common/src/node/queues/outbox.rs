@@ -5,14 +5,17 @@ use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
 
+use super::asking::{Asked, Slots};
+use super::direct::{Outgoing, Receiver};
 use super::readers::BlockedSender;
 use super::waiters::{Shared, Waiters};
-use crate::base::id::{GroupName, MemberId, MessageId, UserName};
+use crate::base::id::{GroupName, MemberId, MessageId, UserName, ViewId};
 use crate::base::limits::{MESSAGE_MAX, QUEUE_MESSAGES};
 use crate::base::payloads::PayloadQueue;
-use crate::endpoint::{ViewInfo, ViewMember};
+use crate::base::time::Instant;
+use crate::endpoint::{Requests, ViewInfo, ViewMember};
 use crate::node::limits::OUTBOX_BYTES;
-use crate::node::{GivenUp, GroupError};
+use crate::node::{GivenUp, GroupError, Request};
 
 /// Numbers of messages to all members, and to single ones.
 pub(in crate::node) type Counts = (u64, u64);
@@ -23,8 +26,10 @@ pub(in crate::node) struct Outbox {
     group: GroupName,
     me: MemberId,
     pub(super) messages: PayloadQueue,
-    pub(super) direct: VecDeque<(ViewMember, Bytes)>,
+    pub(super) direct: VecDeque<Outgoing>,
     pub(super) direct_bytes: usize,
+    pub(super) requests: Requests,
+    pub(super) slots: Slots,
     /// The messages that were ever accepted, and those that need no more care.
     pub(super) accepted: Counts,
     pub(super) settled: Counts,
@@ -52,6 +57,8 @@ impl Outbox {
             messages: PayloadQueue::default(),
             direct: VecDeque::new(),
             direct_bytes: 0,
+            requests: Requests::new(group, me),
+            slots: Slots::default(),
             accepted: (0, 0),
             settled: (0, 0),
             view: None,
@@ -101,16 +108,64 @@ impl Outbox {
     ) -> Result<Option<()>, GroupError> {
         self.check_open()?;
         check_size(message)?;
-        let member = self.view.iter().flat_map(|view| &view.members).find(|member| member.name == to);
-        let member = *member.ok_or(GroupError::NoSuchMember { group: self.group, member: to })?;
+        let (member, _) = self.member(to)?;
+        Ok(self.queue_direct(Receiver::Member(member), message))
+    }
+
+    /// Queues the answer to a request. Returns `None` if there is no room.
+    pub(in crate::node) fn push_answer(
+        &mut self,
+        request: &Request,
+        answer: &[u8],
+    ) -> Result<Option<()>, GroupError> {
+        self.check_open()?;
+        check_size(answer)?;
+        Ok(self.queue_direct(Receiver::Asker(request.node, request.number), answer))
+    }
+
+    fn queue_direct(&mut self, to: Receiver, content: &[u8]) -> Option<()> {
         if self.direct.len() >= QUEUE_MESSAGES || self.direct_bytes >= OUTBOX_BYTES {
-            return Ok(None);
+            return None;
         }
         self.needs_turn |= self.direct.is_empty();
-        self.direct.push_back((member, Bytes::copy_from_slice(message)));
-        self.direct_bytes += message.len();
+        let next_request = self.requests.next_number();
+        self.direct.push_back(Outgoing { to, content: Bytes::copy_from_slice(content), next_request });
+        self.direct_bytes += content.len();
         self.accepted.1 += 1;
-        Ok(Some(()))
+        Some(())
+    }
+
+    /// Queues a request to one member.
+    pub(in crate::node) fn ask(&mut self, to: UserName, request: &[u8]) -> Result<Asked, GroupError> {
+        self.check_open()?;
+        check_size(request)?;
+        let (member, view) = self.member(to)?;
+        self.needs_turn = true;
+        Ok(vec![(to, self.requests.ask(member, view, Bytes::copy_from_slice(request), None))])
+    }
+
+    /// Queues a request to each other member.
+    pub(in crate::node) fn ask_all(
+        &mut self,
+        request: &[u8],
+        deadline: Instant,
+    ) -> Result<Asked, GroupError> {
+        self.check_open()?;
+        check_size(request)?;
+        let Some(view) = &self.view else { return Ok(Asked::new()) };
+        self.needs_turn = true;
+        let request = Bytes::copy_from_slice(request);
+        let others = view.members.iter().filter(|member| member.id != self.me);
+        Ok(others
+            .map(|&to| (to.name, self.requests.ask(to, view.id, request.clone(), Some(deadline))))
+            .collect())
+    }
+
+    /// Returns the member with this name, and the current view.
+    fn member(&self, name: UserName) -> Result<(ViewMember, ViewId), GroupError> {
+        let find =
+            |view: &ViewInfo| Some((*view.members.iter().find(|member| member.name == name)?, view.id));
+        self.view.as_ref().and_then(find).ok_or(GroupError::NoSuchMember { group: self.group, member: name })
     }
 
     /// Whether so much has been taken that waking the senders pays.
@@ -162,6 +217,7 @@ impl Outbox {
     pub(super) fn wake_all(&mut self, woken: &mut Vec<Waker>) {
         self.senders.wake(woken);
         self.finishers.wake(woken);
+        self.slots.wake_all(woken);
     }
 
     /// Returns whether the node's thread must be woken, once.

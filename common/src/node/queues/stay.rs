@@ -8,26 +8,27 @@
 //! Failing on every full queue would force a loop around each `send`, and always buffering would only postpone the
 //! deadlock.
 
-use std::task::Waker;
+use std::task::{Poll, Waker};
 use std::time::Duration;
 
 use bytes::Bytes;
 
 use super::audience::Audience;
-use super::direct::{self, Place, TAG, Unconfirmed};
+use super::direct::{Outgoing, Place, Receiver, Unconfirmed};
 use super::inbox::{Content, Inbox};
 use super::outbox::Outbox;
 use super::progress::Progress;
 use super::tenant::Tenant;
 use super::waiters::Shared;
-use crate::base::id::{GroupId, GroupName, MemberId, MessageId, UserName, ViewId};
+use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
 use crate::base::logging;
 use crate::base::payloads::Payloads;
 use crate::base::time::Instant;
-use crate::endpoint::{Delivery, Endpoint, Event, Opening, ViewMember};
+use crate::endpoint::{Delivery, DirectKind, Endpoint, Event, Opening, SendError, Tag, ViewMember};
 use crate::identity::GroupKey;
+use crate::machine::Wakeup;
 use crate::node::limits::{INBOX_FRAGMENTS, patience};
-use crate::node::{Direct, GivenUp, GroupError, GroupEvent};
+use crate::node::{Direct, GivenUp, GroupError, GroupEvent, Request};
 use crate::order::Order;
 
 /// The surroundings of a stay in one turn.
@@ -64,7 +65,7 @@ pub(super) struct Stay {
     pub(super) audience: Option<Audience>,
     me: MemberId,
     key: Option<GroupKey>,
-    tag: [u8; TAG],
+    tag: Tag,
     stage: Stage,
     view: Option<ViewId>,
     /// The batch that the endpoint had no room for, and the number of messages before it.
@@ -93,7 +94,7 @@ impl Stay {
             audience,
             me,
             key: opening.key,
-            tag: direct::tag(id, opening.key, me.incarnation),
+            tag: Tag::new(id, opening.key, me.incarnation),
             stage: Stage::Open,
             view: None,
             next: None,
@@ -120,8 +121,13 @@ impl Stay {
         self.audience.as_ref()?.tenant.as_deref()
     }
 
-    pub(super) fn running_tenant(&self) -> Option<&dyn Tenant> {
+    fn running_tenant(&self) -> Option<&dyn Tenant> {
         self.tenant().filter(|tenant| !tenant.has_ended())
+    }
+
+    pub(super) fn poll_timeout(&self) -> Option<Wakeup> {
+        let tenant = self.running_tenant().map(Tenant::poll_timeout);
+        Wakeup::earliest(tenant, self.outbox.lock().requests.poll_timeout())
     }
 
     pub(super) fn end_tenant(&self, error: &GroupError, woken: &mut Vec<Waker>) {
@@ -137,7 +143,7 @@ impl Stay {
     /// Passes on as much as the group accepts.
     pub(super) fn pass_on(&mut self, turn: &mut Turn<'_>) {
         if let Some(tenant) = self.tenant() {
-            tenant.turn(turn.now, turn.endpoint, &self.tag, turn.woken);
+            tenant.turn(turn.now, turn.endpoint, self.tag.as_bytes(), turn.woken);
             if tenant.has_ended() {
                 self.outbox.lock().leave();
             }
@@ -153,37 +159,75 @@ impl Stay {
                 }
             }
         }
-        while let Some((to, message)) = self.first_direct()
-            && self.send_direct(turn, to, &message)
+        // The oldest requests come first, or a stream of messages would take all the room in their conversation.
+        self.send_requests(turn);
+        while let Some(first) = self.first_direct()
+            && self.pass_direct(turn, &first)
         {
             let mut outbox = self.outbox.lock();
             outbox.direct.pop_front();
-            outbox.direct_bytes -= message.len();
+            outbox.direct_bytes -= first.content.len();
         }
+        self.send_requests(turn);
     }
 
-    fn first_direct(&self) -> Option<(ViewMember, Bytes)> {
+    fn first_direct(&self) -> Option<Outgoing> {
         self.outbox.lock().direct.front().cloned()
     }
 
-    /// Returns false if there is no room.
-    fn send_direct(&mut self, turn: &mut Turn<'_>, to: ViewMember, message: &Bytes) -> bool {
-        let id = if to.id == self.me {
-            if self.inbox.lock().is_full() {
-                return false;
-            }
-            self.push_direct(to.name, message.clone());
-            None
-        } else if let Some(node) = turn.endpoint.correspondent(self.group, to.id) {
-            let sent = turn.endpoint.send_private(turn.now, &node, direct::tagged(&self.tag, message));
-            let Ok(id) = sent else { return false };
-            Some(id)
-        } else {
-            self.report_undelivered(to.name, 1);
-            None
+    /// Sends the requests that no queued message precedes.
+    fn send_requests(&self, turn: &mut Turn<'_>) {
+        let Outbox { requests, direct, .. } = &mut *self.outbox.lock();
+        let before = direct.front().map_or(requests.next_number(), |first| first.next_request);
+        requests.send(before, |to, number, content| {
+            self.send_direct(turn, to, DirectKind::Request(number), content)
+        });
+    }
+
+    /// Returns false if the message must wait.
+    fn pass_direct(&mut self, turn: &mut Turn<'_>, message: &Outgoing) -> bool {
+        let (to, kind) = match message.to {
+            Receiver::Member(member) => (member, DirectKind::Message),
+            Receiver::Asker(node, number) => match turn.endpoint.poll_asker(self.group, node) {
+                Poll::Ready(Some(member)) => (member, DirectKind::Answer(number)),
+                Poll::Ready(None) => {
+                    self.direct.push(None);
+                    return true;
+                }
+                Poll::Pending => return false,
+            },
         };
-        self.direct.push(id, to);
+        let id = match self.send_direct(turn, to, kind, &message.content) {
+            Ok(id) => id,
+            Err(SendError::Busy) => return false,
+            Err(SendError::NotAMember | SendError::Size) => {
+                self.report_undelivered(to.name, 1);
+                None
+            }
+        };
+        self.direct.push(id.map(|id| (id, to, kind)));
         true
+    }
+
+    /// Returns the message's id in the conversation, or `None` if it is for this member itself.
+    fn send_direct(
+        &self,
+        turn: &mut Turn<'_>,
+        to: ViewMember,
+        kind: DirectKind,
+        content: &[u8],
+    ) -> Result<Option<MessageId>, SendError> {
+        if to.id != self.me {
+            return turn
+                .endpoint
+                .send_direct(turn.now, self.group, to.id, self.tag.encode(kind, content))
+                .map(Some);
+        }
+        if self.inbox.lock().is_full() && !matches!(kind, DirectKind::Answer(_)) {
+            return Err(SendError::Busy);
+        }
+        self.receive_direct((to.name, self.me.incarnation), kind, Bytes::copy_from_slice(content));
+        Ok(None)
     }
 
     /// Takes a private message that claims to belong to this group, if its tag proves that.
@@ -195,21 +239,39 @@ impl Stay {
         id: MessageId,
         payload: &Bytes,
     ) -> Option<Place> {
-        let is_proven = payload.starts_with(&direct::tag(self.id, self.key, id.sender.incarnation));
-        if let Some(tenant) = self.tenant().filter(|_| is_proven) {
-            tenant.handle_direct(now, endpoint, (from, id.sender.incarnation), &payload[TAG..]);
-            return None;
+        let node = id.sender.incarnation;
+        let (kind, content) = Tag::new(self.id, self.key, node).decode(payload)?;
+        let Some(tenant) = self.tenant() else { return self.receive_direct((from, node), kind, content) };
+        if kind == DirectKind::Message {
+            tenant.handle_direct(now, endpoint, (from, node), &content);
         }
-        is_proven.then(|| (self.inbox.clone(), self.push_direct(from, payload.slice(TAG..))))
+        None
     }
 
-    fn push_direct(&self, from: UserName, payload: Bytes) -> u64 {
+    /// Puts a message or a request into the inbox, or gives an answer to its call.
+    fn receive_direct(
+        &self,
+        (from, node): (UserName, Incarnation),
+        kind: DirectKind,
+        payload: Bytes,
+    ) -> Option<Place> {
         let size = payload.len();
-        self.inbox.lock().push_private(Content::Group(GroupEvent::Direct(Direct { from, payload })), size)
+        let event = match kind {
+            DirectKind::Message => GroupEvent::Direct(Direct { from, payload }),
+            DirectKind::Request(number) => GroupEvent::Request(Request { from, payload, node, number }),
+            DirectKind::Answer(number) => {
+                self.outbox.lock().requests.handle_answer(node, number, payload);
+                return None;
+            }
+        };
+        Some((self.inbox.clone(), self.inbox.lock().push_private(Content::Group(event), size)))
     }
 
     /// Handles that direct messages to a user are confirmed, or no longer will be.
     pub(super) fn handle_receipts(&mut self, to: UserName, ids: &[MessageId], has_arrived: bool) {
+        if !has_arrived {
+            self.outbox.lock().requests.handle_unconfirmed(ids);
+        }
         let messages = ids.iter().filter(|&&id| self.direct.remove(id)).count();
         if messages > 0 && !has_arrived {
             self.report_undelivered(to, messages);
@@ -233,6 +295,7 @@ impl Stay {
     /// Moves events to the inbox, and tells the waiting calls what has changed. Returns whether the endpoint has work.
     pub(super) fn collect(&mut self, turn: &mut Turn<'_>) -> bool {
         self.note_view(turn);
+        self.end_requests(turn);
         let sets_aside = self.watch_senders(turn);
         let has_left = self.watch_leaving(turn);
         let mut has_moved = false;
@@ -277,8 +340,17 @@ impl Stay {
             {
                 self.report_undelivered(to, messages);
             }
-            self.outbox.lock().view = view;
+            let mut outbox = self.outbox.lock();
+            outbox.view = view;
+            outbox.requests.handle_view(turn.endpoint);
         }
+    }
+
+    /// Wakes the calls whose requests have ended.
+    fn end_requests(&self, turn: &mut Turn<'_>) {
+        let Outbox { requests, slots, .. } = &mut *self.outbox.lock();
+        requests.handle_timeout(turn.now);
+        slots.fill(requests, turn.woken);
     }
 
     /// Wakes the senders that can continue, and fails those that never will. Returns whether to set events aside.

@@ -128,6 +128,15 @@ fn the_hello_example_prints_its_greeting() {
 }
 
 #[test]
+fn the_ask_examples_learn_each_others_uptime() {
+    let at = free_address();
+    let mut ann = Example::start("ask", &["ann", &at]);
+    let mut bob = Example::start("ask", &["bob", "127.0.0.1:0", &at]);
+    ann.until("bob is up for ");
+    bob.until("ann is up for ");
+}
+
+#[test]
 fn chat_carries_lines_both_ways_and_ends_with_its_input() {
     let mut ann = Example::start("chat", &["ann", NOBODY]);
     ann.until("you are ann, at ");

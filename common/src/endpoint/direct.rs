@@ -1,0 +1,178 @@
+//! Messages to single members of a group. They travel in the private conversation of two nodes, behind a tag.
+//!
+//! | bytes | in a message | in a request or an answer |
+//! |---|---|---|
+//! | 4 | [`MAGIC`] | the same |
+//! | 8 | the group's id | the same |
+//! | 16 | the proof that the sender has the group's key, or zeros in an open group | its first 12 bytes, with the kind mixed into the first one |
+//! | 8 | | the request's number |
+//!
+//! A node that knows only messages takes the other kinds for a wrong proof, and drops them.
+
+use std::task::Poll;
+
+use bytes::Bytes;
+
+use super::{Endpoint, SendError, ViewMember};
+use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId};
+use crate::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
+use crate::base::time::Instant;
+use crate::identity::GroupKey;
+
+/// The beginning of a tag. No private message of the programs begins with these bytes.
+const MAGIC: [u8; 4] = *b"\xffgrp";
+/// Where the proof begins.
+const PROOF_AT: usize = MAGIC.len() + 8;
+/// Bytes of a message's tag, and of the shorter one that leaves room for a number.
+const TAG: usize = PROOF_AT + 16;
+const SHORT_TAG: usize = PROOF_AT + 12;
+
+/// The marks of the kinds in the proof.
+const REQUEST: u8 = 1;
+const ANSWER: u8 = 2;
+
+const _: () = assert!(TAG + MESSAGE_MAX <= PAYLOAD_MAX);
+const _: () = assert!(SHORT_TAG + size_of::<RequestNumber>() + MESSAGE_MAX <= PAYLOAD_MAX);
+
+/// Tells a node's requests in a group apart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct RequestNumber(pub u64);
+
+/// What a direct message is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DirectKind {
+    /// It is only to be read.
+    Message,
+    /// Its sender waits for the answer with this number.
+    Request(RequestNumber),
+    /// It answers the request with this number.
+    Answer(RequestNumber),
+}
+
+/// The tag of one node's direct messages in one group.
+#[derive(Clone, Copy, Debug)]
+pub struct Tag([u8; TAG]);
+
+impl Tag {
+    /// Returns the tag of a sender in a group, which has a key if it is closed.
+    pub fn new(group: GroupId, key: Option<GroupKey>, sender: Incarnation) -> Tag {
+        let mut tag = [0; TAG];
+        let proof = key.map(|key| key.prove(sender).to_bytes()).unwrap_or_default();
+        let parts = MAGIC.into_iter().chain(group.0.to_le_bytes()).chain(proof);
+        tag.iter_mut().zip(parts).for_each(|(byte, part)| *byte = part);
+        Tag(tag)
+    }
+
+    /// Returns the group that a private message claims to belong to.
+    pub fn group_of(payload: &[u8]) -> Option<GroupId> {
+        let (id, _) = payload.strip_prefix(&MAGIC).filter(|_| payload.len() > TAG)?.split_first_chunk()?;
+        Some(GroupId(u64::from_le_bytes(*id)))
+    }
+
+    /// Returns the bytes before a [`DirectKind::Message`].
+    pub fn as_bytes(&self) -> &[u8] {
+        &self.0
+    }
+
+    /// Returns the private message with this content.
+    pub fn encode(&self, kind: DirectKind, content: &[u8]) -> Bytes {
+        let (mark, RequestNumber(number)) = match kind {
+            DirectKind::Message => return [&self.0, content].concat().into(),
+            DirectKind::Request(number) => (REQUEST, number),
+            DirectKind::Answer(number) => (ANSWER, number),
+        };
+        [&self.marked(mark)[..], &number.to_le_bytes(), content].concat().into()
+    }
+
+    /// Returns the kind and the content of a private message, if it has this tag and a content of a valid size.
+    pub fn decode(&self, payload: &Bytes) -> Option<(DirectKind, Bytes)> {
+        let numbered = |mark, kind: fn(RequestNumber) -> DirectKind| {
+            let (number, content) = payload.strip_prefix(&self.marked(mark))?.split_first_chunk()?;
+            Some((kind(RequestNumber(u64::from_le_bytes(*number))), content))
+        };
+        let (kind, content) = match payload.strip_prefix(&self.0) {
+            Some(content) => (DirectKind::Message, content),
+            None => {
+                numbered(REQUEST, DirectKind::Request).or_else(|| numbered(ANSWER, DirectKind::Answer))?
+            }
+        };
+        (1..=MESSAGE_MAX).contains(&content.len()).then(|| (kind, payload.slice_ref(content)))
+    }
+
+    fn marked(&self, mark: u8) -> [u8; SHORT_TAG] {
+        let mut tag = [0; SHORT_TAG];
+        tag.copy_from_slice(&self.0[..SHORT_TAG]);
+        tag[PROOF_AT] ^= mark;
+        tag
+    }
+}
+
+impl Endpoint {
+    /// Sends a tagged message to another member of a group's current view, like [`Endpoint::send_private`].
+    #[doc(hidden)]
+    pub fn send_direct(
+        &mut self,
+        now: Instant,
+        group: GroupName,
+        to: MemberId,
+        payload: Bytes,
+    ) -> Result<MessageId, SendError> {
+        let node = self.correspondent(group, to).ok_or(SendError::NotAMember)?;
+        self.send_private(now, &node, payload)
+    }
+
+    /// Returns the member who gets the answer to a node's request, or `None` if that request has failed anyway.
+    ///
+    /// A newcomer can ask before this node has installed their first common view. So the result may have to wait for that.
+    #[doc(hidden)]
+    pub fn poll_asker(&self, group: GroupName, node: Incarnation) -> Poll<Option<ViewMember>> {
+        let Some(view) = self.view(group) else { return Poll::Pending };
+        match view.members.into_iter().find(|member| member.id.incarnation == node) {
+            None if self.is_frozen(group) => Poll::Pending,
+            member => Poll::Ready(member),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::rng::Rng;
+
+    fn kinds(number: u64) -> [DirectKind; 3] {
+        let number = RequestNumber(number);
+        [DirectKind::Message, DirectKind::Request(number), DirectKind::Answer(number)]
+    }
+
+    #[test]
+    fn the_bytes_of_each_kind_are_fixed() {
+        let tag = Tag::new(GroupId(7), None, Incarnation(1));
+        let group = b"\xffgrp\x07\0\0\0\0\0\0\0";
+        let expected = [
+            [&group[..], &[0; 16], b"hi"].concat(),
+            [&group[..], &[1], &[0; 11], &9_u64.to_le_bytes(), b"hi"].concat(),
+            [&group[..], &[2], &[0; 11], &9_u64.to_le_bytes(), b"hi"].concat(),
+        ];
+        assert_eq!(kinds(9).map(|kind| tag.encode(kind, b"hi")), expected);
+    }
+
+    #[test]
+    fn only_the_senders_tag_decodes_and_only_a_message_begins_with_all_of_it() {
+        let mut rng = Rng::from_seed(1);
+        for _ in 0..200 {
+            let (group, sender) = (GroupId(rng.bits()), Incarnation(rng.bits()));
+            let key = rng.chance(1, 2).then(|| GroupKey::from_bytes([rng.bits() as u8; 32]));
+            let tag = Tag::new(group, key, sender);
+            let content = vec![0; [1, 4, 100, MESSAGE_MAX][rng.below(4) as usize]];
+            for kind in kinds(rng.below(2) * rng.bits()) {
+                let payload = tag.encode(kind, &content);
+                assert_eq!(Tag::group_of(&payload), Some(group));
+                assert_eq!(tag.decode(&payload), Some((kind, content.clone().into())));
+                assert_eq!(payload.starts_with(tag.as_bytes()), kind == DirectKind::Message);
+                let of_another = Tag::new(group, key, Incarnation(!sender.0)).decode(&payload);
+                assert_eq!(of_another.is_some(), key.is_none());
+                assert_eq!(tag.decode(&payload.slice(..payload.len() - content.len())), None);
+            }
+        }
+    }
+}
