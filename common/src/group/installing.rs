@@ -32,6 +32,7 @@ impl Group {
             self.before.extend(ended.iter().map(|id| (id.sender, id.count)));
             self.former_counts = self.former_counts + live.counts();
         }
+        self.note_together(&installed, former);
         if installed.out {
             self.stage = Departure::Out(now);
             self.deliveries.leave(ended);
@@ -39,7 +40,6 @@ impl Group {
         }
         let (order, me) = (self.membership.order(), self.membership.me().id);
         self.joined = true;
-        self.note_together(&installed, former);
         self.live = ActiveView::new(now, mesh, self.id, &installed.view, me, order, installed.position);
         if let Some(live) = &mut self.live {
             live.order.set_proposal_rule(self.proposal_rule);
