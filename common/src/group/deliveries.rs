@@ -33,6 +33,8 @@ pub(super) struct Deliveries {
     pub(super) has_unshared: bool,
     /// Whether this node has founded the group only to wait for its members. It then takes what a newcomer would get.
     pub(super) is_newcomer: bool,
+    /// Whether the older messages that a newcomer does not get count as a gap. The messenger promises no more than the last.
+    pub(super) reports_older: bool,
     ready: Unread,
     /// Items that wait behind the history that is being caught up.
     waiting: VecDeque<Item>,
@@ -77,6 +79,7 @@ impl Deliveries {
             history,
             has_unshared: false,
             is_newcomer: false,
+            reports_older: false,
             ready: Unread::default(),
             waiting: VecDeque::new(),
             waiting_size: 0,
@@ -362,7 +365,8 @@ impl Deliveries {
     /// A message after a missing one is delivered, but does not count as known. So other members send the missing one
     /// when they are there.
     pub(super) fn pass_history(&mut self, now: Instant, view: ViewId, history: RecoveredHistory) {
-        let RecoveredHistory { mut entries, claimed, has_gap } = history;
+        let RecoveredHistory { mut entries, claimed, has_gap, lacks_some } = history;
+        let has_gap = has_gap || (lacks_some && self.reports_older);
         if entries.is_empty() && claimed.is_empty() && !has_gap {
             return;
         }

@@ -222,9 +222,10 @@ impl Group {
         self.stage == Departure::Member && self.membership.is_seeking()
     }
 
-    /// Reports transitional events and the sides of each view from now on.
+    /// Reports transitional events and the sides of each view from now on, and a gap before a newcomer's history.
     pub fn show_partitions(&mut self) {
         self.shows_partitions = true;
+        self.deliveries.reports_older = true;
     }
 
     /// Signs this member's messages with the user's key from now on.

@@ -102,7 +102,11 @@ impl Deliveries {
             self.knows(*id) || stored.contains(id) || entries.iter().any(|entry| entry.id == *id)
         };
         let has_gap = !before.iter().all(is_there);
-        self.pass_history(now, view, RecoveredHistory { entries, claimed: KnownSenders::default(), has_gap });
+        self.pass_history(
+            now,
+            view,
+            RecoveredHistory { entries, claimed: KnownSenders::default(), has_gap, lacks_some: false },
+        );
     }
 }
 
@@ -211,7 +215,7 @@ mod tests {
         assert!(!deliveries.has_unshared);
         let entries = (2..=4).map(|count| message(1, count)).collect();
         let claimed = KnownSenders::from_iter([(message(1, 4).id.sender, 4)]);
-        let history = RecoveredHistory { entries, claimed, has_gap: false };
+        let history = RecoveredHistory { entries, claimed, has_gap: false, lacks_some: false };
         deliveries.pass_history(NOW, view, history);
         assert_eq!(delivered(&mut deliveries), (vec![(1, 2), (1, 3)], false));
         assert_eq!(known(&deliveries), Some(5));

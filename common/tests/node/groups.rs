@@ -61,6 +61,30 @@ fn batches_have_the_messages_and_ids_that_were_sent() {
 }
 
 #[test]
+fn a_newcomer_learns_whether_the_group_has_had_more_messages_than_it_gets() {
+    for sent in [100, 101, 500] {
+        let ann = node("ann", &[]);
+        let at_ann = ann.open("lobby", Order::Total).unwrap();
+        let texts = Vec::from_iter((0..sent).map(|number| number.to_string()));
+        at_ann.send_all(&texts).wait().unwrap();
+        while next_text(&at_ann) != texts[sent - 1] {}
+        let at_bob =
+            node("bob", &[&ann]).open("lobby", GroupOptions::new(Order::Total).never_found()).unwrap();
+        let next = || {
+            until(&at_bob, |event| match event {
+                GroupEvent::HistoryGap => Some("gap".to_owned()),
+                GroupEvent::History(message) => Some(message.text().into_owned()),
+                _ => None,
+            })
+        };
+        if sent > 100 {
+            assert_eq!(next(), "gap");
+        }
+        texts[sent - 100..].iter().for_each(|text| assert_eq!(next(), *text));
+    }
+}
+
+#[test]
 fn each_group_has_its_own_events_and_an_unread_one_stops_no_other() {
     let ann = node("ann", &[]);
     let [unread, read] = ["a", "b"].map(|name| ann.open(name, Order::Fifo).unwrap());

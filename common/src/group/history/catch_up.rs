@@ -166,6 +166,8 @@ pub(in crate::group) struct RecoveredHistory {
     pub(in crate::group) claimed: KnownSenders,
     /// Whether messages may be missing: no longer stored, or known only to members out of reach.
     pub(in crate::group) has_gap: bool,
+    /// Whether the sources knew of messages that have not come, if only because a newcomer gets no older ones.
+    pub(in crate::group) lacks_some: bool,
 }
 
 /// A request for history that must be sent now.
@@ -362,8 +364,9 @@ impl CatchUp {
             return None;
         }
         let has_gap = !self.silent.is_empty() || self.has_holes();
+        let lacks_some = self.lacks_claimed();
         let entries = std::mem::take(&mut self.answers).merge(self.scope);
-        Some(RecoveredHistory { entries, claimed: std::mem::take(&mut self.claimed), has_gap })
+        Some(RecoveredHistory { entries, claimed: std::mem::take(&mut self.claimed), has_gap, lacks_some })
     }
 
     /// Moves on from a source that has not sent everything.
@@ -443,9 +446,13 @@ impl CatchUp {
     /// Whether a newcomer has got fewer messages than it would pass on itself, although its sources knew of more.
     fn has_too_few(&self) -> bool {
         let counted = self.answers.ended().filter(|message| (self.settings.is_counted)(&message.payload));
+        counted.count() < self.settings.latest && self.lacks_claimed()
+    }
+
+    /// Whether the sources knew of messages that this member has not got.
+    fn lacks_claimed(&self) -> bool {
         let reach = self.reach();
-        let lacks = |(&sender, &count): (&MemberId, &u64)| !reach.covers(sender, count);
-        counted.count() < self.settings.latest && self.claimed.iter().any(lacks)
+        self.claimed.iter().any(|(&sender, &count)| !reach.covers(sender, count))
     }
 
     /// Whether messages are missing that this member should have. A newcomer need not have any.
