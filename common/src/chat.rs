@@ -3,6 +3,8 @@
 //! Open the group with the order that it has in the program, which is [`Order::Causal`](crate::Order) unless its founder
 //! chose another. The example `bot` answers questions in this way.
 //!
+//! Private messages need none of this: they are plain UTF-8, in `Group::send_to` and `GroupEvent::Direct`.
+//!
 //! ```
 //! use decury::chat;
 //!

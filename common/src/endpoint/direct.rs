@@ -13,7 +13,7 @@ use std::task::Poll;
 
 use bytes::Bytes;
 
-use super::{Endpoint, SendError, ViewMember};
+use super::{Endpoint, SendError, ViewInfo, ViewMember};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId};
 use crate::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
 use crate::base::time::Instant;
@@ -108,6 +108,21 @@ impl Tag {
 }
 
 impl Endpoint {
+    /// Returns this node's tag in a group whose current view has that node too.
+    #[doc(hidden)]
+    pub fn common_tag(&self, node: Incarnation) -> Option<Tag> {
+        let has_node = |view: ViewInfo| view.members.iter().any(|member| member.id.incarnation == node);
+        let group = self.groups.values().find(|group| group.view().is_some_and(has_node))?;
+        Some(Tag::new(group.id(), group.key(), self.me))
+    }
+
+    /// Returns the content of a [`DirectKind::Message`], if its tag is right for one of this node's groups.
+    pub(crate) fn untagged(&self, from: Incarnation, payload: &Bytes) -> Option<Bytes> {
+        let group = self.groups.get(&Tag::group_of(payload)?)?;
+        let (kind, content) = Tag::new(group.id(), group.key(), from).decode(payload)?;
+        (kind == DirectKind::Message).then_some(content)
+    }
+
     /// Sends a tagged message to another member of a group's current view, like [`Endpoint::send_private`].
     #[doc(hidden)]
     pub fn send_direct(

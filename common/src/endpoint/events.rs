@@ -18,8 +18,8 @@ impl Endpoint {
             return Some(Event::Left { group, clean: true });
         }
         match self.cursor.prefers_private() {
-            true => self.poll_private().or_else(|| self.poll_group_event()),
-            false => self.poll_group_event().or_else(|| self.poll_private()),
+            true => self.poll_untagged().or_else(|| self.poll_group_event()),
+            false => self.poll_group_event().or_else(|| self.poll_untagged()),
         }
     }
 
@@ -50,6 +50,17 @@ impl Endpoint {
     /// Short messages that were sent together share fragments. Any other event counts as one.
     pub fn unread(&self, group: GroupName) -> usize {
         self.group(group).map_or(0, Group::unread)
+    }
+
+    /// Does what [`Endpoint::poll_private`] does, and takes the tag off a group's direct message.
+    fn poll_untagged(&mut self) -> Option<Event> {
+        let mut event = self.poll_private()?;
+        if let Event::Private { id, payload, .. } = &mut event
+            && let Some(content) = self.untagged(id.sender.incarnation, payload)
+        {
+            *payload = content;
+        }
+        Some(event)
     }
 
     fn poll_group_event(&mut self) -> Option<Event> {

@@ -172,7 +172,7 @@ pub enum Event {
         /// The last such message of each sender.
         last: Vec<MessageId>,
     },
-    /// A private message has arrived.
+    /// A private message has arrived. It may be a person's text, or come from `Group::send_to`.
     ///
     /// The sender gets no receipt before [`Endpoint::accept_private`](crate::endpoint::Endpoint::accept_private).
     Private {

@@ -133,6 +133,9 @@ impl Group {
     /// While both stay in the group, such messages arrive once and in the order of sending. Otherwise
     /// [`GroupEvent::Undelivered`] follows. They are no part of the group's order or history.
     ///
+    /// A person who uses the messenger sees it as a private message if it is UTF-8, and can answer in the same way. A member
+    /// that uses [`Node::join`] gets [`Event::Private`](crate::Event::Private).
+    ///
     /// All groups of two nodes share one line for them. So unread ones in one group can hold up those in another.
     ///
     /// # Errors

@@ -26,7 +26,8 @@ pub enum GroupEvent {
     Request(Request),
     /// A message from before this node joined, or from another side of a partition. It follows a view.
     History(Message),
-    /// Some history is missing: it is no longer stored, or its holders are out of reach.
+    /// Some history is missing: it is older than [what a new member gets](crate::GroupOptions::history), it is no longer
+    /// stored, or its holders are out of reach. The history that has come follows.
     HistoryGap,
     /// The view has lost members by a crash or a partition. Only these members continue together.
     ///
@@ -88,7 +89,7 @@ impl ViewChange {
     }
 }
 
-/// A message from [`Group::send_to`](super::Group::send_to).
+/// A message from [`Group::send_to`](super::Group::send_to), or a person's private text from the messenger.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Direct {

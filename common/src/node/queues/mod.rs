@@ -24,7 +24,7 @@ use bytes::Bytes;
 
 use super::limits::CHECK_EVERY;
 use super::{Error, GivenUp, GroupError};
-use crate::base::id::{GroupName, MessageId, UserName};
+use crate::base::id::{GroupName, Incarnation, MessageId, UserName};
 use crate::base::time::Instant;
 use crate::endpoint::{Endpoint, Event, Opening, Tag};
 use crate::machine::{Machine as _, Wakeup};
@@ -171,8 +171,8 @@ impl Queues {
         while let Some(event) = self.endpoint.poll_private() {
             has_any = true;
             match event {
-                Event::Private { from, id, ref payload, .. } => {
-                    self.route(now, from, id, payload.clone(), event)
+                Event::Private { from, id, sent_at, payload } => {
+                    self.route(now, from, (id, sent_at), payload)
                 }
                 Event::Confirmed { to, id } => self.handle_receipts(to, &[id], true),
                 Event::Unconfirmed { to, ids } => self.handle_receipts(to, &ids, false),
@@ -183,22 +183,39 @@ impl Queues {
     }
 
     /// Puts a private message into the inbox of its group, or of the node.
-    fn route(&mut self, now: Instant, from: UserName, id: MessageId, payload: Bytes, event: Event) {
+    fn route(
+        &mut self,
+        now: Instant,
+        from: UserName,
+        (id, sent_at): (MessageId, Option<Instant>),
+        payload: Bytes,
+    ) {
         let group = Tag::group_of(&payload);
         let stay = self.stays.iter().find(|stay| Some(stay.id) == group && stay.audience.is_some());
         // Each conversation has a limit, but a peer can begin one after the other.
         if stay.map_or(&self.inbox, |stay| &stay.inbox).lock().is_overfull() {
             return self.endpoint.refuse_private(id);
         }
-        let place = match group {
-            Some(_) => stay.and_then(|stay| stay.handle_direct(now, &self.endpoint, from, id, &payload)),
-            None if self.endpoint.is_note(id.sender.incarnation, &payload) => None,
-            None => {
-                let number = self.inbox.lock().push_private(Content::Node(event, None), payload.len());
-                Some((self.inbox.clone(), number))
-            }
+        let place = match stay {
+            Some(stay) => stay.handle_direct(now, &self.endpoint, from, id, &payload),
+            None => self.for_node(id.sender.incarnation, payload).map(|payload| {
+                let size = payload.len();
+                let event = Event::Private { from, id, sent_at, payload };
+                (self.inbox.clone(), self.inbox.lock().push_private(Content::Node(event, None), size))
+            }),
         };
         self.arrivals.push(id, place);
+    }
+
+    /// Returns what the node's own reader gets of a private message that is for no handle.
+    fn for_node(&self, from: Incarnation, payload: Bytes) -> Option<Bytes> {
+        if Tag::group_of(&payload).is_some() {
+            return self.endpoint.untagged(from, &payload);
+        }
+        // A program that has only handles never reads this inbox, and a message there would hold up all later confirmations.
+        let has_reader =
+            self.stays.iter().any(|stay| stay.audience.is_none()) || self.inbox.lock().readers.has_had_any();
+        (has_reader && !self.endpoint.is_note(from, &payload)).then_some(payload)
     }
 
     fn handle_receipts(&mut self, to: UserName, ids: &[MessageId], has_arrived: bool) {

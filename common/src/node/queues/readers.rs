@@ -46,6 +46,11 @@ impl Readers {
         }
     }
 
+    /// Whether anyone has ever asked for an event.
+    pub(super) fn has_had_any(&self) -> bool {
+        self.last.is_some()
+    }
+
     /// Wakes the readers, which counts as a read.
     pub(super) fn wake(&mut self, woken: &mut Vec<Waker>) {
         self.has_read |= self.waiting.len() > 0;

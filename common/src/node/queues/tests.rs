@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use super::*;
 use crate::base::limits::{DELIVERIES_MAX, FRAGMENT_MAX, SUSPECT_AFTER, UNDELIVERED_MAX};
-use crate::endpoint::Config;
+use crate::endpoint::{Config, DirectKind};
 use crate::node::call::unparker;
 use crate::node::limits::patience;
+use crate::node::{Direct, GroupEvent};
 use crate::order::Order;
 
 const ORDERS: [Order; 4] = [Order::Fifo, Order::Causal, Order::Total, Order::Safe];
@@ -27,6 +28,10 @@ fn lobby() -> GroupName {
     "lobby".parse().unwrap()
 }
 
+fn user(n: usize) -> UserName {
+    format!("user{n}").parse().unwrap()
+}
+
 fn address(n: usize) -> SocketAddr {
     SocketAddr::from(([10, 0, 0, 1], 1 + n as u16))
 }
@@ -43,20 +48,26 @@ impl<T> OrPending<T> for Poll<T> {
 
 impl Net {
     fn new(members: usize, order: Order) -> Net {
-        Net::with_messenger(members, order, None)
+        Net::start(members, order, None, false)
     }
 
-    fn with_messenger(members: usize, order: Order, messenger: Option<usize>) -> Net {
+    /// Returns members that use a [`Group`](crate::Group).
+    fn with_handles(members: usize) -> Net {
+        Net::start(members, Order::Fifo, None, true)
+    }
+
+    fn start(members: usize, order: Order, messenger: Option<usize>, has_handles: bool) -> Net {
         let start = |n: usize| {
             let now = Instant::ZERO;
-            let mut config = Config::new(format!("user{n}").parse().unwrap(), [n as u8; 32]);
+            let mut config = Config::new(user(n), [n as u8; 32]);
             config.addresses.push(address(n));
             let mut node = Queues::new(Endpoint::new(config, now));
             if messenger == Some(n) {
                 node.endpoint.admit_namesakes();
             }
             node.endpoint.add_peer(now, address(0));
-            let (outbox, _) = node.open(now, lobby(), Opening::new(order), None).unwrap();
+            let audience = has_handles.then(Audience::default);
+            let (outbox, _) = node.open(now, lobby(), Opening::new(order), audience).unwrap();
             (node, &*Box::leak(Box::new(outbox)))
         };
         let (nodes, outboxes): (_, Vec<_>) = (0..members).map(start).unzip();
@@ -96,6 +107,19 @@ impl Net {
     fn next_event(&mut self, n: usize) -> Option<Event> {
         self.nodes[n].collect(self.now);
         self.nodes[n].inbox.lock().poll(&Context::from_waker(&self.thread)).map(Result::ok).or_pending(None)
+    }
+
+    /// Returns the unread events of a member's handle.
+    fn group_events(&mut self, n: usize) -> Vec<GroupEvent> {
+        let (mut inbox, cx) = (self.nodes[n].stays[0].inbox.lock(), Context::from_waker(&self.thread));
+        std::iter::from_fn(|| inbox.poll(&cx).map(Result::ok).or_pending(None)).collect()
+    }
+
+    /// Polls a call of [`Group::ask`](crate::Group::ask).
+    fn ask(&self, asking: &mut Asking<'_>, to: usize, request: &[u8]) -> Poll<Option<Bytes>> {
+        let (answers, _) =
+            asking.poll(&Context::from_waker(&self.thread), |outbox| outbox.ask(user(to), request));
+        answers.map(|answers| answers.unwrap().remove(&user(to)).unwrap())
     }
 
     fn send_all(&mut self, n: usize, count: usize, size: usize) {
@@ -260,7 +284,7 @@ fn leaving_needs_no_reader_and_says_whether_messages_were_given_up() {
 
 #[test]
 fn a_program_gets_the_private_texts_of_a_messenger_and_none_of_its_notes() {
-    let mut net = Net::with_messenger(2, Order::Causal, Some(0));
+    let mut net = Net::start(2, Order::Causal, Some(0), false);
     let to = net.nodes[0].endpoint.find("user1".parse().unwrap()).unwrap();
     for payload in [&b"\x04a note"[..], b"\x01a text"] {
         net.nodes[0].endpoint.send_private(net.now, &to, payload.into()).unwrap();
@@ -273,4 +297,111 @@ fn a_program_gets_the_private_texts_of_a_messenger_and_none_of_its_notes() {
         }
     }
     assert_eq!(read, [&b"\x01a text"[..]]);
+}
+
+/// Lets the first node send these untagged payloads to the second, and then a request and a text in their group.
+fn whisper(net: &mut Net, untagged: &[&'static [u8]]) {
+    let endpoint = &mut net.nodes[0].endpoint;
+    let to = endpoint.find(user(1)).unwrap();
+    let tag = endpoint.common_tag(to.incarnation).unwrap();
+    let kinds = [DirectKind::Request(crate::endpoint::RequestNumber(1)), DirectKind::Message];
+    for payload in untagged.iter().map(|&it| it.into()).chain(kinds.map(|kind| tag.encode(kind, b"hello"))) {
+        endpoint.send_private(net.now, &to, payload).unwrap();
+    }
+}
+
+#[test]
+fn what_a_program_with_handles_never_reads_holds_up_no_confirmation() {
+    let mut net = Net::start(2, Order::Causal, Some(0), true);
+    whisper(&mut net, &[b"\x04a note", b"\x01a text"]);
+    let mut read = Vec::new();
+    while net.nodes[0].endpoint.has_unconfirmed() {
+        net.step();
+        read.extend(net.group_events(1));
+    }
+    assert_eq!(read.last(), Some(&GroupEvent::Direct(Direct { from: user(0), payload: "hello".into() })));
+    assert_eq!(net.next_event(1), None);
+}
+
+#[test]
+fn a_program_without_handles_gets_a_direct_message_and_confirms_it_when_it_has_read_it() {
+    let mut net = Net::new(2, Order::Causal);
+    whisper(&mut net, &[]);
+    (0..200).for_each(|_| net.step());
+    assert!(net.nodes[0].endpoint.has_unconfirmed());
+    let private = std::iter::from_fn(|| net.next_event(1)).filter_map(|event| match event {
+        Event::Private { payload, .. } => Some(payload),
+        _ => None,
+    });
+    assert_eq!(Vec::from_iter(private), ["hello"]);
+    while net.nodes[0].endpoint.has_unconfirmed() {
+        net.step();
+    }
+}
+
+#[test]
+fn a_request_to_a_crashed_member_fails_with_the_next_view_although_no_one_reads() {
+    let mut net = Net::with_handles(3);
+    while net.outboxes[1].lock().push(&[[1; 60_000]]).unwrap().is_some()
+        || !net.nodes[0].stays[0].inbox.lock().awaits_room
+    {
+        net.step();
+    }
+    net.nodes.pop();
+    let mut asking = Asking::new(net.outboxes[0]);
+    while net.outboxes[0].lock().view.as_ref().unwrap().members.len() == 3 {
+        assert_eq!(net.ask(&mut asking, 2, b"?"), Poll::Pending);
+        net.step();
+    }
+    assert_eq!(net.ask(&mut asking, 2, b"?"), Poll::Ready(None));
+}
+
+#[test]
+fn requests_that_no_one_reads_take_bounded_memory_and_hold_up_none_to_others() {
+    const SIZE: usize = 10_000;
+    let mut net = Net::with_handles(3);
+    for _ in 0..1_000 {
+        let mut dropped = Asking::new(net.outboxes[0]);
+        assert_eq!(net.ask(&mut dropped, 1, &[1; SIZE]), Poll::Pending);
+        net.step();
+    }
+    assert_eq!(net.outboxes[0].lock().requests.entries(), 0);
+
+    let [mut stuck, mut asking] = [(); 2].map(|()| Asking::new(net.outboxes[0]));
+    assert_eq!(net.ask(&mut stuck, 1, &[1; SIZE]), Poll::Pending);
+    while net.ask(&mut asking, 2, b"?") != Poll::Ready(Some("!".into())) {
+        for event in net.group_events(2) {
+            if let GroupEvent::Request(request) = event {
+                net.outboxes[2].lock().push_answer(&request, b"!").unwrap();
+            }
+        }
+        net.step();
+    }
+    let unread = net.group_events(1).iter().filter(|event| matches!(event, GroupEvent::Request(_))).count();
+    assert!((1..=UNDELIVERED_MAX * FRAGMENT_MAX / SIZE + 1).contains(&unread), "{unread}");
+}
+
+#[test]
+fn a_request_keeps_its_place_among_the_messages_to_its_member() {
+    let mut net = Net::with_handles(2);
+    let send = |net: &Net| net.outboxes[0].lock().push_direct(user(1), &[1; 60_000]).unwrap().is_some();
+    let mut sent = 0;
+    for _ in 0..200 {
+        sent += usize::from(send(&net));
+        net.step();
+    }
+    assert!(sent < 200, "some messages wait in the outbox");
+    let mut asking = Asking::new(net.outboxes[0]);
+    assert_eq!(net.ask(&mut asking, 1, b"?"), Poll::Pending);
+    let mut read = Vec::new();
+    while read.len() <= sent {
+        send(&net);
+        net.step();
+        read.extend(
+            net.group_events(1)
+                .into_iter()
+                .filter(|it| matches!(it, GroupEvent::Direct(_) | GroupEvent::Request(_))),
+        );
+    }
+    assert!(matches!(read[sent], GroupEvent::Request(_)));
 }
