@@ -255,7 +255,7 @@ pub enum Notice {
         user: UserName,
         by: UserName,
     },
-    /// The user has written in private to a program of the library, which cannot read that.
+    /// The user has written in private to a program of the library, and that is no text, or they share no group.
     NoPrivateMessages {
         /// The receiver.
         user: UserName,

@@ -220,7 +220,7 @@ impl Notice {
                 "{by} keeps what you wrote to {user}, sealed, and hands it over when {user} is back"
             )),
             Notice::NoPrivateMessages { user } => plain(sentence!(
-                "{user} is another kind of program, such as a bot, and takes no private messages; write in a group instead"
+                "{user} is another kind of program, such as a bot; it gets only plain text, and only while you share a group"
             ))
             .lasts(UntilDismissed),
             Notice::OnlyHere { group } => plain(sentence!(

@@ -16,7 +16,10 @@ use crate::process::{Process, program, signal};
 pub(crate) const ALL: &[(&str, fn())] = &[
     ("replicas_are_linearizable_through_partitions_pauses_and_crashes", replicas),
     ("the_bot_answers_decury_also_after_either_was_killed", bot),
-    ("a_person_learns_that_a_library_program_takes_no_private_messages", private_message),
+    (
+        "a_program_with_one_loop_reads_a_private_text_and_a_person_learns_that_it_gets_no_edit",
+        private_message,
+    ),
 ];
 
 const ARGUMENT: &str = "--library-replica";
@@ -38,6 +41,8 @@ fn bot() {
         let pong = ann.event("the answer", |event| event["reply_to"] == ping);
         assert_eq!((&pong["from"], &pong["text"]), (&"bot".into(), &"pong, ann".into()));
         if round == 0 {
+            ann.types("!p bot ping");
+            ann.event("the private answer", |event| event["event"] == "private" && event["text"] == "pong");
             ann.kill();
             ann = start_ann();
         } else {
@@ -49,14 +54,14 @@ fn bot() {
 }
 
 fn private_message() {
-    let lab = TestLab::new(3);
-    let [mut ann, _cid] = ["ann", "cid"].map(|name| lab.decury(name, &["--name", name, "--join", "lobby"]));
-    let _bob = lab.library_node("bob", "0.0.0.0:0", None);
-    ann.sees("lobby", &["ann", "bob", "cid"]);
-    for user in ["cid", "bob"] {
-        let line = ann.types(&format!("!p {user} hello"));
-        assert_eq!(ann.answer(line)["event"], "sent");
-    }
+    let lab = TestLab::new(2);
+    let mut ann = lab.decury("ann", &["--name", "ann", "--join", "lobby"]);
+    let bob = lab.library_node("bob", "0.0.0.0:0", None);
+    ann.sees("lobby", &["ann", "bob"]);
+    let line = ann.types("!p bob hello");
+    let id = ann.answer(line)["id"].clone();
+    bob.until("the text", |said| said.lines.iter().any(|line| *line == "ann: hello").then_some(()));
+    ann.types(&format!("!edit {} goodbye", id.as_str().unwrap()));
     assert_eq!(ann.notice("no_private_messages")["user"], "bob");
 }
 

@@ -9,7 +9,7 @@ use crate::process::Process;
 
 const ARGUMENT: &str = "--library-node";
 
-/// Returns the command for a node that prints the size of each of its views.
+/// Returns the command for a node that prints the size of each of its views, and its private messages.
 pub(crate) fn command(name: &str, bind: &str, peer: Option<&str>) -> Command {
     let mut command = Command::new(env::current_exe().unwrap());
     command.args([ARGUMENT, name, bind]).args(peer);
@@ -36,8 +36,12 @@ pub(crate) fn run_if_asked() {
     let node = node.start().unwrap();
     node.join("lobby", Order::Causal).unwrap();
     loop {
-        if let Event::Joined { view, .. } | Event::View { view, .. } = node.next_event().unwrap() {
-            println!("{} members", view.members.len());
+        match node.next_event().unwrap() {
+            Event::Joined { view, .. } | Event::View { view, .. } => {
+                println!("{} members", view.members.len())
+            }
+            Event::Private { from, payload, .. } => println!("{from}: {}", String::from_utf8_lossy(&payload)),
+            _ => {}
         }
     }
 }

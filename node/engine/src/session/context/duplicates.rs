@@ -49,6 +49,11 @@ impl DuplicateFilter {
         self.last.get(&(from, id.sender)).is_some_and(|last| id.count <= last.count)
     }
 
+    /// Returns the number of a sender's last message, or 0.
+    pub(crate) fn last_count(&self, from: UserName, sender: MemberId) -> u64 {
+        self.last.get(&(from, sender)).map_or(0, |last| last.count)
+    }
+
     /// Takes in a message that came in this conversation; false if it is a duplicate.
     pub(crate) fn insert(&mut self, from: UserName, id: MessageId, conversation: Option<MemberId>) -> bool {
         let sender = (from, id.sender);

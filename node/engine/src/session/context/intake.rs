@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::id::{GroupName, Incarnation, MemberId, MessageId, UserName};
 use decury::base::recent::Recent;
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
@@ -191,7 +191,14 @@ impl Core {
         is_new
     }
 
-    /// Does the same for one that the user has written here. It is written to the key to which the handle leads now.
+    /// Returns the id for a program's private text, which comes without one. Its number is the time of day, which dates it.
+    pub(crate) fn id_for_program(&self, from: UserName, node: Incarnation) -> MessageId {
+        let sender = MemberId { incarnation: node, join: 0 };
+        let next = self.intake.private.last_count(from, sender).saturating_add(1);
+        MessageId { sender, count: self.time_of_day().max(next) }
+    }
+
+    /// Does what [`Core::accept_private`] does for one that the user has written here. It is written to the key to which the handle leads now.
     pub(crate) fn accept_written(&mut self, to: UserName, id: MessageId, text: Bytes) {
         let message = StoredMessage::direct(id, self.config.name, text);
         self.accept(Chat::User(to), self.people.key(to), Origin::Written, vec![(message, Times::default())]);

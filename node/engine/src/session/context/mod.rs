@@ -137,6 +137,8 @@ pub(crate) struct Core {
     undelivered: BTreeMap<GroupName, VecDeque<(MessageId, Bytes)>>,
     /// Users that were online at some time in this run.
     seen: Recent<UserName, ()>,
+    /// The keys whose last nodes in this run were programs of the library.
+    programs: Recent<UserKey, ()>,
 }
 
 impl Core {
@@ -242,6 +244,7 @@ impl Core {
             askers: BTreeMap::new(),
             undelivered: BTreeMap::new(),
             seen: Recent::new(SEEN_MAX),
+            programs: Recent::new(SEEN_MAX),
         };
         core.update_people(|_| ());
         core

@@ -97,6 +97,23 @@ impl Core {
         self.endpoint.admits_namesakes(node) == Some(false)
     }
 
+    /// Remembers which of the peers are such programs, for the time when they are away.
+    pub(crate) fn note_programs(&mut self) {
+        for key in Vec::from_iter(self.endpoint.certificates().map(|its| its.user)) {
+            let nodes = self.endpoint.nodes_of(key);
+            if nodes.iter().any(|node| self.is_messenger(node.incarnation)) {
+                self.programs.remove(&key);
+            } else if nodes.iter().any(|node| self.is_library_program(node.incarnation)) {
+                self.programs.insert(key, ());
+            }
+        }
+    }
+
+    /// Whether a user was such a program when it was last in reach.
+    pub(crate) fn is_known_program(&self, user: UserName) -> bool {
+        self.people.key(user).is_some_and(|key| self.programs.contains(&key))
+    }
+
     /// Whether nothing may be sent to a node, or taken from it.
     pub(crate) fn is_retired_node(&self, node: Incarnation) -> bool {
         !self.people.retired().is_empty()

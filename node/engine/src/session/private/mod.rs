@@ -5,7 +5,7 @@
 //! the endpoint has no room for.
 //!
 //! If the receiver is away, the tracker gets a letter (`letters.rs`). Without a tracker, messages to known users wait
-//! here.
+//! here. So do those to programs of the library (`programs.rs`).
 //!
 //! After `sent`, a message is stored until it is confirmed, in this run of the program or a later one. If the
 //! receiver's node disappears before that, the author gets one notice, and the message is sent again when the
@@ -23,6 +23,7 @@
 //! 7. The sender's inbox pushes `Effect::Receipt`, and `private/letters.rs` reports `receipt`.
 
 mod letters;
+mod programs;
 mod queue;
 mod recalling;
 
@@ -49,6 +50,7 @@ use decury_tracker::protocol::messages::TrackerRefusal;
 use crate::session::context::wrong_size;
 use crate::session::context::{Core, Effect, Part, People, Refusal, Whereabouts};
 use crate::session::mail::Outbox;
+use programs::Passage;
 use queue::{KnownStatus, PrivateMessage, PrivateQueues, QueueStage};
 pub(crate) use recalling::{Fate, Recalled};
 
@@ -216,7 +218,7 @@ impl PrivateMessages {
         let to = node.name;
         while let Some(message) = self.queues.next(to) {
             // A visitor gets a key only together with its host. This node may not have known it as one.
-            let has_key = message.re.is_none() && invitation_line::is_follow_text(&message.text);
+            let has_key = message.has_key();
             if has_key && core.endpoint.card(node.incarnation).is_none() {
                 let until = *self.cards_due.entry(node.incarnation).or_insert(core.now + CARD_WITHIN);
                 if core.now < until {
@@ -236,9 +238,17 @@ impl PrivateMessages {
             {
                 core.push(Effect::RepeatOffer(to, key));
             }
-            let payload = private_codec::encode(message.id, &message.text);
-            // It is sent all the same, because a script expects its answers, and a program can decode the bytes itself.
-            let is_unreadable = message.re.is_some() && core.is_library_program(node.incarnation);
+            let payload = match programs::passage(core, node.incarnation, message) {
+                Passage::Payload(payload) => payload,
+                Passage::Unknown => {
+                    return self.queues.set_stage(to, QueueStage::Full { again: core.now + AGAIN_AFTER });
+                }
+                Passage::NeedsGroup => return self.await_group(core, to),
+                Passage::Never => {
+                    self.withhold(core, to, message.id);
+                    continue;
+                }
+            };
             match core.send_private(node, payload) {
                 Ok(id) => {
                     core.meet_node(node.incarnation);
@@ -246,9 +256,6 @@ impl PrivateMessages {
                         self.queues.sent((to, core.people.key(to)), id)
                     {
                         core.record_sent(re, to, id, text);
-                    }
-                    if is_unreadable {
-                        core.notice(None, Notice::NoPrivateMessages { user: to });
                     }
                 }
                 Err(SendError::Busy) => {

@@ -15,6 +15,7 @@ use decury::base::limits::{QUEUE_BYTES, QUEUE_MESSAGES};
 use decury::base::time::Instant;
 use decury::identity::UserKey;
 use decury::machine::Wakeup;
+use decury_model::groups::invitation_line;
 use decury_model::records::private::{MailRecall, UnconfirmedMessage};
 use decury_model::{Chat, Login, payload};
 use decury_tracker::limits::{MAILBOX_BYTES, MAILBOX_MESSAGES};
@@ -60,6 +61,11 @@ impl PrivateMessage {
         PrivateMessage { status: KnownStatus::Unconfirmed, key, ..PrivateMessage::new(None, to, id, text) }
     }
 
+    /// Whether the session has written it, to bring a group's new key.
+    pub(super) fn has_key(&self) -> bool {
+        self.re.is_none() && invitation_line::is_follow_text(&self.text)
+    }
+
     /// Whether a recall of another message has taken this one's letter along.
     fn has_lost_letter(&self) -> bool {
         self.status == KnownStatus::Stored && !self.has_letter
@@ -90,7 +96,7 @@ pub(crate) enum QueueStage {
     Asking,
     /// The tracker's answer to a letter with the first message that it does not have.
     Posting,
-    /// Room in the endpoint, or the receiver's card.
+    /// Room in the endpoint, or the receiver's handshake or card.
     Full {
         /// When to try again.
         again: Instant,

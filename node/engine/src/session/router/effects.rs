@@ -171,7 +171,9 @@ impl Session {
             Effect::Outdated(address) => self.peers.note_answer(address),
             Effect::ShowNames => self.facts.show_names(core),
             Effect::Carry => {
-                self.carrier.look(core, &self.private.queues.stranded());
+                let mut stranded = self.private.queues.stranded();
+                stranded.retain(|(to, _)| !core.is_known_program(*to));
+                self.carrier.look(core, &stranded);
                 self.carrier.post(core, outbox);
             }
             Effect::Carried { to, id, by } => self.private.handle_carried(core, to, id, by),
@@ -204,6 +206,7 @@ impl Session {
         let core = &mut self.core;
         self.groups.handle_peer_changes(core);
         core.sight_peers();
+        core.note_programs();
         core.push(Effect::ShareFacts);
         self.peers.update(core);
         self.nearby.update(core);

@@ -2,20 +2,38 @@
 
 use bytes::Bytes;
 use decury::base::address::Addresses;
-use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
+use decury::base::limits::MESSAGE_MAX;
 use decury::base::time::Instant;
-use decury::endpoint::{Cause, Correspondent, Endpoint, Event, Message, StoredMessage, ViewInfo};
+use decury::endpoint::{Cause, Correspondent, Event, Message, StoredMessage, Tag, ViewInfo};
 use decury_model::messages::times::Times;
-use decury_model::payload::Payload;
 use decury_model::payload::device::DeviceNote;
+use decury_model::payload::{BadPayload, Payload};
 use decury_model::{Chat, JournalRecord, LiveDelivery, Notice, Origin, SessionEvent};
 
 use crate::session::Session;
-use crate::session::context::{Effect, SessionPhase};
+use crate::session::context::{Core, Effect, SessionPhase};
 
 /// The number of events, deliveries included, that wait for durable records. At this limit, the session takes no more
 /// events from the endpoint.
 const HELD_MAX: usize = 256;
+
+/// Decodes a private message. A program of the library sends plain text, whose tag the endpoint has checked and removed.
+fn decode_private(
+    core: &Core,
+    from: UserName,
+    node: Incarnation,
+    payload: Bytes,
+) -> Result<Payload, BadPayload> {
+    // Programs also exchange other data, such as a replica's, which is not for people.
+    let is_text = || (1..=MESSAGE_MAX).contains(&payload.len()) && str::from_utf8(&payload).is_ok();
+    match Payload::decode(payload.clone()) {
+        Err(_) if core.is_library_program(node) && is_text() => {
+            Ok(Payload::Message(core.id_for_program(from, node), payload))
+        }
+        decoded => decoded,
+    }
+}
 
 impl Session {
     /// Returns the next event that can be reported: a queued one, or else one from the endpoint.
@@ -92,7 +110,13 @@ impl Session {
             }
             Event::HistoryKnown { group, last } => core.append(JournalRecord::Known { group, last }),
             Event::Private { from, id, sent_at, payload } => {
-                if payload.first() == Some(&Endpoint::PRIVATE_TEXT) && core.turns_away(from) {
+                // A program has written in a group that this node has just left. It must not take that for delivered.
+                let is_joined = |group| core.endpoint.listings().iter().any(|listing| listing.id == group);
+                if Tag::group_of(&payload).is_some_and(|group| !is_joined(group)) {
+                    return core.endpoint.refuse_private(id);
+                }
+                let payload = decode_private(core, from, id.sender.incarnation, payload);
+                if matches!(payload, Ok(Payload::Message(..))) && core.turns_away(from) {
                     return core.endpoint.refuse_private(id);
                 }
                 self.handle_payload(from, (id, sent_at), payload);
@@ -128,13 +152,13 @@ impl Session {
         &mut self,
         from: UserName,
         (id_here, sent_at): (MessageId, Option<Instant>),
-        payload: Bytes,
+        payload: Result<Payload, BadPayload>,
     ) {
         let (core, incarnation) = (&mut self.core, id_here.sender.incarnation);
         let key = core.endpoint.certificate(incarnation).map(|its| its.user);
         // The node has just sent something, so its address is known.
         let node = Correspondent { name: from, incarnation, addresses: Addresses::new() };
-        match (Payload::decode(payload), key) {
+        match (payload, key) {
             (Ok(Payload::Note(note)), Some(key)) => self.handle_note(from, key, note),
             _ if core.is_retired_node(incarnation) => {
                 log::info!("dropped a payload from the retired key of {from}")

@@ -34,6 +34,7 @@ mod obstacles;
 mod peers;
 mod people;
 mod private;
+mod programs;
 mod reachability;
 mod recalling;
 mod returning;
