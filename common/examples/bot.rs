@@ -1,4 +1,5 @@
-//! A bot for the people in the local network: `cargo run --example bot -- bot.key`. In `decury`, type `!j lobby` and `ping`.
+//! A bot for the people in the local network: `cargo run --example bot -- bot.key`. In `decury`, type `!j lobby`, and then
+//! `ping` or `!p bot ping`.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -15,10 +16,17 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
 
     let lobby = Node::builder("bot").user(user).discover().start()?.open("lobby", Order::Causal)?;
     loop {
-        if let GroupEvent::Message(message) = lobby.next().wait()?
-            && chat::read(&message.payload).is_some_and(|line| line.text() == "ping")
-        {
-            lobby.send(chat::reply(message.id, format!("pong, {}", message.from))).wait()?;
+        match lobby.next().wait()? {
+            GroupEvent::Message(message)
+                if chat::read(&message.payload).is_some_and(|line| line.text() == "ping") =>
+            {
+                lobby.send(chat::reply(message.id, format!("pong, {}", message.from))).wait()?;
+            }
+            // An error here must not end the bot: the person may have left since.
+            GroupEvent::Direct(direct) if direct.text() == "ping" => {
+                _ = lobby.send_to(direct.from, "pong").wait()
+            }
+            _ => {}
         }
     }
 }

@@ -1,4 +1,4 @@
-//! A whole node in one file: `small_node NAME [TRACKER]`. It talks in groups with other small nodes, and with `node`.
+//! A whole node in one file: `small_node NAME [TRACKER]`. It talks with other small nodes, and with `node`.
 //!
 //! ```sh
 //! cargo run -p decury-tracker --no-default-features --features meeting --example small_node -- kim
@@ -14,7 +14,7 @@
 //!    order by the priority that all members agree on (ISIS).
 //! 5. It then comes out of [`Group::next`], and [`Chat::show`] prints it. Ann gets her own line in the same way.
 //!
-//! `!p` works only between small nodes that share a group: `node` has its own format for private messages.
+//! `!p` reaches anyone who shares a group with this node, through [`Group::send_to`].
 //! Nothing is stored on disk. A newcomer gets the recent lines from the other members' memory. Each start makes a new key, so
 //! after a restart `node` asks whether this is the same person, or reports two of one name. `NodeBuilder::user` takes a saved key.
 
@@ -79,7 +79,7 @@ fn run(name: &str, tracker: &str) -> Outcome {
         let outcome = match inputs.recv_timeout(LOOK_EVERY) {
             Ok(Input::Line(line)) if matches!(line.trim(), "!q" | "/q") => break,
             Ok(Input::End) => break,
-            Ok(Input::Line(line)) => chat.obey(line.trim()),
+            Ok(Input::Line(line)) => chat.obey(line.trim_end_matches('\r')),
             Ok(Input::Event(group, event)) => chat.show(group, event),
             Ok(Input::Closed(group, reason)) => chat.close(group, reason),
             Err(_) => Ok(()),
@@ -134,10 +134,12 @@ struct Chat {
 impl Chat {
     /// Handles a typed line. As in `node`, a command begins with `!` or `/`, and two of them begin a text with one.
     fn obey(&mut self, line: &str) -> Outcome {
-        let text = match line.strip_prefix(['!', '/']) {
-            _ if line.is_empty() => return Ok(()),
-            Some(command) if !command.starts_with(&line[..1]) => return self.command(command),
-            escaped => escaped.unwrap_or(line),
+        let trimmed = line.trim();
+        let text = match trimmed.strip_prefix(['!', '/']) {
+            _ if trimmed.is_empty() => return Ok(()),
+            Some(command) if !command.starts_with(&trimmed[..1]) => return self.command(command),
+            // A text keeps its indentation.
+            _ => line.strip_prefix(['!', '/']).unwrap_or(line),
         };
         self.say(text).inspect_err(|_| self.has_lost_lines = true)
     }
@@ -247,7 +249,7 @@ impl Chat {
         let is_there = |group: &&Group| group.view().is_some_and(|view| view.names().any(|name| name == to));
         let group = self.groups.values().find(is_there).ok_or(format!("{to} is in none of your groups"))?;
         group.send_to(to, text).wait()?;
-        println!("sent to {to}, who sees it only in a small node");
+        println!("sent to {to}");
         Ok(())
     }
 
@@ -334,7 +336,7 @@ fn listed(names: impl Iterator<Item = UserName>) -> String {
     Vec::from_iter(names.map(|name| name.to_string())).join(", ")
 }
 
-/// Replaces control characters, with which another member could command this terminal, or forge a line.
+/// Replaces control characters, with which another member could command this terminal, or forge a line. Tabs stay.
 fn printable(text: &str) -> String {
-    text.replace(char::is_control, " ")
+    text.replace(|c: char| c.is_control() && c != '\t', " ")
 }

@@ -177,6 +177,20 @@ fn small_nodes_meet_at_the_tracker_and_talk_with_a_node() {
     cid.until("#lobby bob: hi [2J");
     bob.type_line("!p cid two  spaces");
     cid.until("[private] bob: two  spaces");
+    bob.type_line("  \tindented");
+    ann.hears("lobby", "bob", "  \tindented");
+    cid.until("#lobby bob:   \tindented");
+
+    let line = ann.types("!p bob psst, 世界");
+    let id = ann.answer(line)["id"].clone();
+    bob.until("[private] ann: psst, 世界");
+    ann.event("the tick", |event| {
+        event["event"] == "receipt" && event["id"] == id && event["state"] == "delivered"
+    });
+    bob.type_line("!p ann who, me?");
+    ann.event("the answer", |event| {
+        event["event"] == "private" && event["from"] == "bob" && event["text"] == "who, me?"
+    });
 
     // A second group has another order, which a joiner takes over. `!w` leads back.
     bob.type_line("!j vote total");
