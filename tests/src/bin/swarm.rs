@@ -60,6 +60,9 @@ struct SwarmArgs {
     /// Keep a fault of the network for good, and check that the healthy members go on. Every eighth seed has replicas.
     #[arg(long, conflicts_with_all = ["plan", "replicas", "people", "age", "household"])]
     lasting: bool,
+    /// Simulate members who ask each other, and check how each request ends.
+    #[arg(long, conflicts_with_all = ["shrink", "plan", "replicas", "people", "age", "household", "lasting"])]
+    requests: bool,
     /// Repeat the run in this file, in place of seeds.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["runs", "seed"])]
     plan: Option<PathBuf>,
@@ -77,6 +80,7 @@ impl SwarmArgs {
             ("age", self.age),
             ("household", self.household),
             ("lasting", self.lasting),
+            ("requests", self.requests),
         ];
         kinds.into_iter().find_map(|(kind, is_selected)| is_selected.then_some(kind))
     }
@@ -102,6 +106,8 @@ impl SwarmArgs {
             Run::Unplanned(Unplanned::People(seed))
         } else if self.age {
             Run::Unplanned(Unplanned::Age(seed))
+        } else if self.requests {
+            Run::Unplanned(Unplanned::Requests(seed))
         } else if self.lasting && seed.is_multiple_of(8) {
             Run::Unplanned(Unplanned::LastingReplicas(seed))
         } else if self.lasting {

@@ -8,10 +8,10 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use bytes::Bytes;
-use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
 use decury::base::payloads::Payloads;
 use decury::base::time::Instant;
-use decury::endpoint::{StoredMessage, VectorClock};
+use decury::endpoint::{StoredMessage, Tag, VectorClock};
 use decury::wire::Unpacker;
 use decury::wire::gossip::LanAnnouncement;
 use decury::wire::membership::BulkMessage;
@@ -61,6 +61,15 @@ pub(super) fn replica_message(bytes: &[u8]) {
     }
     if let Some(appendix) = decury::replica::Appendix::decode(bytes) {
         assert_eq!(decury::replica::Appendix::decode(&appendix.encode()), Some(appendix));
+    }
+}
+
+/// Decodes a private message as a member of the open group that it names.
+pub(super) fn direct(bytes: &[u8]) {
+    let Some(group) = Tag::group_of(bytes) else { return };
+    let tag = Tag::new(group, None, Incarnation(1));
+    if let Some((kind, content)) = tag.decode(&Bytes::copy_from_slice(bytes)) {
+        assert_eq!(tag.encode(kind, &content), bytes);
     }
 }
 

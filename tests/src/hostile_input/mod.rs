@@ -16,7 +16,7 @@ use std::str::FromStr;
 pub type FuzzTarget = (&'static str, fn(&[u8]));
 
 /// All fuzz targets. `fuzz/` has a program and a corpus for each.
-pub const TARGETS: [FuzzTarget; 19] = [
+pub const TARGETS: [FuzzTarget; 20] = [
     ("frames", decoders::frames),
     ("announcement", decoders::announcement),
     ("tracker_messages", decoders::tracker_messages),
@@ -28,6 +28,7 @@ pub const TARGETS: [FuzzTarget; 19] = [
     ("stored_text", decoders::stored_text),
     ("typed_lines", decoders::typed_lines),
     ("replica_message", decoders::replica_message),
+    ("direct", decoders::direct),
     ("people", decoders::people),
     ("sync", decoders::sync),
     ("http", decoders::http),

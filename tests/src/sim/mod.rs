@@ -16,6 +16,7 @@
 //!   everything must converge.
 //! - [`run::lasting`]: a last phase of a plan, in which a fault stays, and the healthy members must go on.
 //! - [`replica`]: runs of their own for replicated state machines.
+//! - [`requests`]: runs of their own for members who ask each other.
 //! - [`people`], [`household`], [`age`]: runs in which people type lines, each at a `person_host`.
 //! - [`pinned`]: a run of any kind in a file.
 //! - [`report`], [`shrink`]: the report on a violation, and a smaller plan that shows it too.
@@ -54,6 +55,7 @@ pub mod program;
 mod queue;
 pub mod replica;
 pub mod report;
+pub mod requests;
 pub mod run;
 #[cfg(test)]
 mod saboteur;

@@ -11,7 +11,7 @@ use super::household::{self, Year};
 use super::people::{self, Reached};
 use super::plan::{PinError, PinnedPlan, Plan};
 use super::run::{self, RunOutcome};
-use super::{age, replica};
+use super::{age, replica, requests};
 
 /// The kinds of run that have no plan, because each step depends on how the one before has ended.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -25,6 +25,8 @@ pub enum Unplanned {
     People(u64),
     /// [`age`] with this seed.
     Age(u64),
+    /// [`requests`] with this seed.
+    Requests(u64),
 }
 
 /// All that decides a run.
@@ -75,6 +77,7 @@ impl Run {
             &Run::Unplanned(Unplanned::LastingReplicas(seed)) => replica::lasting::run(seed, is_printed),
             &Run::Unplanned(Unplanned::People(seed)) => people::run(seed, is_printed),
             &Run::Unplanned(Unplanned::Age(seed)) => (age::run(seed, is_printed), Reached::new()),
+            &Run::Unplanned(Unplanned::Requests(seed)) => requests::run(seed, is_printed),
         }
     }
 }

@@ -7,7 +7,7 @@ use std::path::Path;
 use decury_tests::sim::pinned::Run;
 use decury_tests::sim::plan::Plan;
 use decury_tests::sim::run::RunOutcome;
-use decury_tests::sim::{age, household, people, replica, report, run};
+use decury_tests::sim::{age, household, people, replica, report, requests, run};
 
 /// Runs a plan, which these options of `swarm` select.
 fn must_hold(plan: &Plan, options: &str) {
@@ -33,6 +33,11 @@ fn kind_must_hold(option: &str, seeds: RangeInclusive<u64>, run: impl Fn(u64) ->
 #[test]
 fn the_first_replicas_break_no_promise() {
     kind_must_hold("--replicas", 1..=2, |seed| replica::run(seed, false).0);
+}
+
+#[test]
+fn the_first_requests_break_no_promise() {
+    kind_must_hold("--requests", 1..=3, |seed| requests::run(seed, false).0);
 }
 
 #[test]
