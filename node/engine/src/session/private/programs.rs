@@ -8,7 +8,7 @@ use decury::base::id::{Incarnation, MessageId, UserName};
 use decury::endpoint::DirectKind;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::{self, private_codec};
-use decury_model::{Chat, Notice};
+use decury_model::{Chat, JournalRecord, Notice};
 
 use super::PrivateMessages;
 use super::queue::{KnownStatus, PrivateMessage, QueueStage};
@@ -64,14 +64,15 @@ impl PrivateMessages {
         self.hold(core, to);
     }
 
-    /// Gives up a message that a program cannot read. It stays in the user's own conversation, as one that has failed.
+    /// Gives up a message that a program cannot read. It stays in the user's own conversation, and gets no second tick.
     pub(super) fn withhold(&mut self, core: &mut Core, to: UserName, id: MessageId) {
         let Some(PrivateMessage { re, text, status, .. }) = self.queues.settle(to, id) else { return };
         self.queues.set_stage(to, QueueStage::InFlight);
         if status == KnownStatus::Nothing {
             core.record_sent(re, to, id, text);
         }
-        core.give_up_private(to, id);
+        // Sync leaves out a failed message, but the user's other computers need an edit or a deletion too.
+        core.append(JournalRecord::Settled { id });
         core.note_dropped(re);
         if re.is_some() {
             core.notice(None, Notice::NoPrivateMessages { user: to });

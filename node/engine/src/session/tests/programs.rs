@@ -118,12 +118,9 @@ fn edits_reactions_and_files_do_not_go_to_a_program_and_hold_up_no_text() {
     let (mut world, bot) = camp_with_bot();
     let first = sent(&mut world, "!p bot first");
     let directory = ScratchDir::new();
-    let path = directory.join("photo");
-    std::fs::write(&path, "pixels").unwrap();
-    for line in [format!("!edit {first} changed"), format!("!react {first} +1")] {
-        let id = sent(&mut world, &line);
-        assert_eq!(receipts(&world, id), [Receipt::Failed], "{line}");
-    }
+    let path = directory.put("photo", b"pixels");
+    let edit = sent(&mut world, &format!("!edit {first} changed"));
+    sent(&mut world, &format!("!react {first} +1"));
     let file =
         Command::SendFile { chats: vec![with_bot()], path, note: Default::default(), is_original: false };
     world.submit(ANN, file);
@@ -131,6 +128,7 @@ fn edits_reactions_and_files_do_not_go_to_a_program_and_hold_up_no_text() {
     let last = sent(&mut world, "!p bot last");
     assert_eq!(read(&mut world, bot), ["first", "last"]);
     assert_eq!([first, last].map(|id| receipts(&world, id)), [[Receipt::Delivered]; 2]);
+    assert!(!receipts(&world, edit).contains(&Receipt::Delivered));
     let notices = world.nodes[ANN].events.iter().filter(|event| is_notice(event, "no_private_messages"));
     assert_eq!(notices.count(), 3);
 }
