@@ -1,60 +1,18 @@
 //! The calls that wait for answers. Answers bypass the inbox, so such a call needs no one to read the events.
 
 use std::collections::BTreeMap;
-use std::task::{Context, Poll, Waker};
+use std::task::{Context, Poll};
 
 use bytes::Bytes;
 
 use super::outbox::Outbox;
+use super::slots::Asked;
 use super::waiters::Shared;
 use crate::base::id::UserName;
-use crate::endpoint::{RequestNumber, Requests};
 use crate::node::GroupError;
 
 /// The outcome of each request of a call, by the member who was asked.
 pub(in crate::node) type Answers = BTreeMap<UserName, Option<Bytes>>;
-/// The requests of a call.
-pub(in crate::node) type Asked = Vec<(UserName, RequestNumber)>;
-
-#[derive(Debug)]
-enum Slot {
-    Waiting(Waker),
-    Ended(Option<Bytes>),
-}
-
-/// Where the node's thread leaves the outcome of each request, until its call takes that or is dropped.
-#[derive(Debug, Default)]
-pub(super) struct Slots(BTreeMap<RequestNumber, Slot>);
-
-impl Slots {
-    /// Takes the requests that have ended, and wakes their calls.
-    pub(super) fn fill(&mut self, requests: &mut Requests, woken: &mut Vec<Waker>) {
-        while let Some((number, answer)) = requests.poll_ended() {
-            // The call may have been dropped since.
-            if let Some(slot) = self.0.get_mut(&number)
-                && let Slot::Waiting(waker) = std::mem::replace(slot, Slot::Ended(answer))
-            {
-                woken.push(waker);
-            }
-        }
-    }
-
-    pub(super) fn wake_all(&self, woken: &mut Vec<Waker>) {
-        for slot in self.0.values() {
-            if let Slot::Waiting(waker) = slot {
-                woken.push(waker.clone());
-            }
-        }
-    }
-
-    fn poll(&mut self, number: RequestNumber, cx: &Context<'_>) -> Poll<Option<Bytes>> {
-        if let Some(Slot::Ended(answer)) = self.0.remove(&number) {
-            return Poll::Ready(answer);
-        }
-        self.0.insert(number, Slot::Waiting(cx.waker().clone()));
-        Poll::Pending
-    }
-}
 
 /// One call's requests. Dropping it cancels those that have not ended.
 #[derive(Debug)]
@@ -101,7 +59,7 @@ impl Drop for Asking<'_> {
         for &(_, number) in self.open.iter().flatten() {
             let mut outbox = self.outbox.lock();
             outbox.requests.cancel(number);
-            outbox.slots.0.remove(&number);
+            outbox.slots.remove(number);
         }
     }
 }

@@ -5,9 +5,9 @@ use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
 
-use super::asking::{Asked, Slots};
 use super::direct::{Outgoing, Receiver};
 use super::readers::BlockedSender;
+use super::slots::{Asked, Slots};
 use super::waiters::{Shared, Waiters};
 use crate::base::id::{GroupName, MemberId, MessageId, UserName, ViewId};
 use crate::base::limits::{MESSAGE_MAX, QUEUE_MESSAGES};
