@@ -5,7 +5,7 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
-use decury::{Group, GroupError, GroupEvent, Node, Order};
+use decury::{Group, GroupEvent, Node, Order};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let arguments = Vec::from_iter(std::env::args().skip(1));
@@ -30,12 +30,13 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
 }
 
-fn print_uptimes(group: &Group) -> Result<(), GroupError> {
-    for (member, answer) in group.ask_all("uptime?", Duration::from_secs(30)).wait()? {
+fn print_uptimes(group: &Group) {
+    // An error means that the stay in the group is over, which the main loop reports.
+    let Ok(answers) = group.ask_all("uptime?", Duration::from_secs(30)).wait() else { return };
+    for (member, answer) in answers {
         match answer {
             Some(uptime) => println!("{member} is up for {}", String::from_utf8_lossy(&uptime)),
             None => println!("{member} has not answered"),
         }
     }
-    Ok(())
 }

@@ -1,5 +1,7 @@
 //! Requests and their answers.
 
+#![allow(clippy::result_large_err, reason = "threads return the outcomes of their calls")]
+
 use std::collections::BTreeMap;
 use std::thread;
 use std::time::Duration;
