@@ -483,6 +483,7 @@ impl Endpoint {
                 }
             }
         }
+        self.found_early(now);
         self.announce_groups(now);
     }
 }

@@ -2,6 +2,9 @@
 //!
 //! A group that no peer has mentioned may still exist. So a node that is looking for peers waits a little before it
 //! founds the group. Founding it too early is harmless, because the two groups merge as soon as they meet.
+//!
+//! Nodes that start together and name each other need not wait, since no one else can appear. Once all have answered,
+//! the one with the lowest incarnation founds the group, and the others join it.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -9,6 +12,7 @@ use std::time::Duration;
 use super::{Endpoint, JoinError, JoinGroup, Protection, ViewInfo};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId};
 use crate::base::time::Instant;
+use crate::gossip::GossipPeer;
 use crate::group::Group;
 use crate::identity::{GroupKey, NodeKeys};
 use crate::order::Order;
@@ -69,11 +73,41 @@ pub fn founding_delay(node: Incarnation) -> Duration {
 }
 
 impl Endpoint {
-    /// Joins a group. If no peer is in it, founds it after about a second; without peers, at once.
+    /// Joins a group. If no peer is in it, founds it after about a second.
     ///
+    /// It does not wait without peers, or if the nodes have just started and all named addresses have answered.
     /// Groups with the same name but another order are different groups. [`Event::Joined`](super::Event::Joined) follows.
     pub fn join(&mut self, now: Instant, name: GroupName, order: Order) -> Result<(), JoinError> {
         self.open(now, name, Opening::new(order)).map(drop)
+    }
+
+    /// Whether this node founds the groups that no peer is in without its [`founding_delay`].
+    ///
+    /// That holds only while the peers are new. A node waits that long before it founds a group, so they have hardly
+    /// founded one since they have told their groups. An older peer may have, with its list still on the way.
+    #[doc(hidden)]
+    pub fn founds_early(&self, now: Instant) -> bool {
+        let follows = |(node, peer): (Incarnation, &GossipPeer)| {
+            self.me < node && now.since(peer.since()) < FOUND_AFTER
+        };
+        self.gossip.has_peers() && self.gossip.peers().all(follows) && self.gossip.has_heard_all()
+    }
+
+    /// Tells the peers at once of the group that this node is founding early. They are waiting for it.
+    #[doc(hidden)]
+    pub fn announce_founding(&mut self, now: Instant) {
+        self.gossip.list_at_once(now);
+    }
+
+    /// Founds the groups for which it is useless to wait any longer.
+    pub(super) fn found_early(&mut self, now: Instant) {
+        if !self.groups.values().any(Group::is_deserted) || !self.founds_early(now) {
+            return;
+        }
+        for group in self.groups.values_mut().filter(|group| group.is_deserted()) {
+            group.found(now, &self.mesh);
+        }
+        self.announce_founding(now);
     }
 
     /// Returns the keys of this node, with which it can sign in at a tracker.
@@ -115,6 +149,9 @@ impl Endpoint {
         let join = JoinGroup { name, id: opening.id(name), order, contacts };
         self.start_group(now, join, history, |group| {
             group.found_after(now + wait);
+            if !may_found {
+                group.require_members();
+            }
             key.into_iter().for_each(|key| group.keep_secret(key));
             if shows_partitions {
                 group.show_partitions();

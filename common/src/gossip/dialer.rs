@@ -214,6 +214,11 @@ impl Dialer {
         nodes.chain(self.named.values().map(|named| named.attempts.at)).min()
     }
 
+    /// Whether no node is sought, and `is_there` holds for each address.
+    pub(super) fn has_found_all(&self, is_there: impl Fn(&SocketAddr) -> bool) -> bool {
+        self.nodes.is_empty() && self.named.keys().all(is_there)
+    }
+
     /// Whether there is any node or address to look for.
     pub(super) fn is_searching(&self) -> bool {
         !self.nodes.is_empty() || !self.named.is_empty()

@@ -487,6 +487,20 @@ impl Gossip {
         !self.peers.is_empty() || self.dialer.is_searching() || self.expects_peers || self.lan.is_on()
     }
 
+    /// Whether every node that this one knows of is a peer, and has told its groups. No source can name further ones.
+    pub(crate) fn has_heard_all(&self) -> bool {
+        let is_there = |address: &SocketAddr| self.addresses.contains(address) || self.at(*address).is_some();
+        !self.expects_peers
+            && !self.lan.is_on()
+            && self.dialer.has_found_all(is_there)
+            && self.peers.values().all(GossipPeer::has_told_groups)
+    }
+
+    /// Sends the list of groups with the next datagrams, however recent the last one is.
+    pub(crate) fn list_at_once(&mut self, now: Instant) {
+        self.peers.values_mut().for_each(|peer| peer.list_at_once(now));
+    }
+
     /// Adds a peer. Returns false if there is no room.
     fn add_peer(
         &mut self,

@@ -165,6 +165,11 @@ impl GossipPeer {
         self.has
     }
 
+    /// Whether the newest list that it has mentioned has arrived.
+    pub(super) fn has_told_groups(&self) -> bool {
+        self.has != 0 && self.has == self.expected.0
+    }
+
     pub(super) fn is_at(&self, address: &SocketAddr) -> bool {
         self.path == Some(*address) || self.addresses.contains(address)
     }
@@ -249,6 +254,11 @@ impl GossipPeer {
         let at = now.max(self.listed_at + LIST_EVERY);
         self.list_at = Some(self.list_at.map_or(at, |earlier| earlier.min(at)));
         self.listing = None;
+    }
+
+    /// Schedules the list without the usual pause after the last one.
+    pub(super) fn list_at_once(&mut self, now: Instant) {
+        self.list_at = Some(now);
     }
 
     pub(super) fn schedule_info(&mut self, at: Instant) {

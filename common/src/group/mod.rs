@@ -222,6 +222,18 @@ impl Group {
         self.stage == Departure::Member && self.membership.is_seeking()
     }
 
+    /// Whether the group is sought and may be founded, and every contact has said that it is in no view either.
+    pub(crate) fn is_deserted(&self) -> bool {
+        self.is_sought() && self.membership.is_deserted()
+    }
+
+    /// Founds a deserted group without waiting any longer.
+    pub(crate) fn found(&mut self, now: Instant, mesh: &Mesh) {
+        debug_assert!(self.is_deserted(), "a member is joined, and not rivalled");
+        self.with_membership(now, mesh, |membership, _| membership.found());
+        self.reevaluate(now, mesh);
+    }
+
     /// Reports transitional events and the sides of each view from now on, and a gap before a newcomer's history.
     pub fn show_partitions(&mut self) {
         self.shows_partitions = true;

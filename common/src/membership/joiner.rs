@@ -20,6 +20,12 @@ impl Membership {
         self.found_at.is_some() && self.view.is_none() && self.change.is_none()
     }
 
+    /// Whether this node may found the group, and every contact has said that it is in no view.
+    pub(crate) fn is_deserted(&self) -> bool {
+        let is_joining = |node| self.roster.node(node).is_some_and(|known| known.view.is_none());
+        self.may_found && self.roster.contacts().all(|(node, _)| is_joining(node))
+    }
+
     /// Keeps this node from founding the group before these contacts have answered, or `until` has come.
     pub fn await_members(&mut self, nodes: &[Incarnation], until: Instant) {
         self.awaited = nodes.iter().map(|&node| (node, until)).collect();
@@ -89,7 +95,7 @@ impl Membership {
     }
 
     /// Installs a view with this node alone, above any that it may have told others to install.
-    fn found(&mut self) {
+    pub(crate) fn found(&mut self) {
         let ready = self.change.as_ref().and_then(|change| change.ready.as_ref());
         let last = ready.map_or(0, |ready| ready.prepare.attempt.number);
         self.seen = self.seen.max(last).saturating_add(1);

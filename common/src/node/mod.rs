@@ -237,7 +237,7 @@ impl Node {
 
     /// Joins a group. [`Event::Joined`] follows with the first view.
     ///
-    /// If no peer is in the group, the node founds it after about a second. A group with the same name but another
+    /// If no peer is in the group, the node founds it after at most 1.5 s. A group with the same name but another
     /// order is another group.
     pub fn join(&self, group: &str, order: Order) -> Result<GroupName, Error> {
         let group = parse(group)?;

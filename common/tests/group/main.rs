@@ -8,6 +8,7 @@ mod crowd;
 mod flood;
 mod flow;
 mod forged;
+mod founding;
 mod held_messages;
 mod history;
 mod joining_and_leaving;

@@ -102,6 +102,12 @@ impl EndpointNet {
     }
 
     pub(crate) fn start_as(&mut self, n: u64, name: u64, contacts: &[u64]) {
+        self.boot(n, name);
+        self.rejoin(n, contacts);
+    }
+
+    /// Starts node `n` outside of any group.
+    pub(crate) fn boot(&mut self, n: u64, name: u64) {
         let config = Config {
             protection: self.protection(n, name),
             name: format!("user{name}").parse().unwrap(),
@@ -118,13 +124,6 @@ impl EndpointNet {
         if let Some(card) = self.card.clone() {
             endpoint.set_card(self.now, card);
         }
-        let join = JoinGroup {
-            name: "lobby".parse().unwrap(),
-            id: GroupId(7),
-            order: self.order,
-            contacts: contacts.iter().map(|&n| self.contact(n)).collect(),
-        };
-        endpoint.join_through(self.now, join).unwrap();
         self.nodes.insert(address(n), endpoint);
         self.events.insert(address(n), Vec::new());
     }
@@ -154,6 +153,8 @@ impl EndpointNet {
                     self.wire.push((self.now + LATENCY, from, transmit.to, datagram.to_vec()));
                 }
             }
+            // There is no local network.
+            while node.poll_announcement(self.now).is_some() {}
             if !self.lazy.iter().any(|&n| address(n) == from) {
                 let events = self.events.get_mut(&from).unwrap();
                 while let Some(event) = node.poll_event() {

@@ -159,12 +159,18 @@ impl Groups {
         // to appear, before it takes another group of the same name for its own.
         let is_wanted = |order: Order| intent.order.is_none_or(|wanted| wanted == order);
         let takes_any = !intent.is_misled && (due || intent.former_order().is_none());
+        // A tracker may know further members, and those of a stored group may still come.
+        let is_fresh = core.config.trackers.is_empty() && !self.is_independent(core, group);
+        let is_early = !due && is_fresh && core.endpoint.founds_early(core.now);
         let found = core.find_group(group, intent.former_order());
         let found = found.filter(|found| takes_any || is_wanted(found.order));
         let must_exist = found.is_some() && !intent.is_misled;
         let FoundGroup { order, contacts } = match found {
             Some(found) => found,
-            None if due && may_found => {
+            None if (due && may_found) || is_early => {
+                if is_early {
+                    core.endpoint.announce_founding(core.now);
+                }
                 FoundGroup { order: intent.order.unwrap_or_default(), contacts: Vec::new() }
             }
             None => return,

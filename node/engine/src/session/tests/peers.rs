@@ -47,6 +47,22 @@ fn a_session_without_a_tracker_is_ready_at_once_and_founds_groups() {
 }
 
 #[test]
+fn two_fresh_nodes_that_name_each_other_deliver_their_first_line_within_400_ms() {
+    let mut world = chain(&[]);
+    world.is_sealed = true;
+    world.peers = vec![address(0), address(1)];
+    let began = world.now;
+    for name in ["ann", "bob"] {
+        let node = world.add(name, true);
+        world.type_line(node, "!j lobby");
+    }
+    together(&mut world, 0, 2);
+    world.type_line(0, "hello");
+    world.wait(1, |event| matches!(event, in_group!()));
+    assert!(world.now.since(began) <= Duration::from_millis(400), "{:?}", world.now.since(began));
+}
+
+#[test]
 fn only_so_many_addresses_are_tried() {
     let mut world = chain(&["ann"]);
     for port in 1..=64 {
