@@ -25,7 +25,11 @@ class Group(BaseGroup):
 
     def send(self, message: Payload, timeout: float | None = None) -> str:
         """Sends 1 to 65,536 bytes to all members, this one included. Returns the message's id once it is queued."""
-        return self._group.send([to_bytes(message)]).wait(timeout)
+        payload = message if type(message) is bytes else to_bytes(message)
+        # Most calls need no wait. One with an invalid timeout must still get its error.
+        if (timeout is None or timeout >= 0) and (sent := self._try_send(payload)):
+            return sent
+        return self._group.send([payload]).wait(timeout)
 
     def send_all(self, messages: Sequence[Payload], timeout: float | None = None) -> str:
         """Sends all these messages or none. Returns the id of the last message sent so far."""
@@ -41,6 +45,8 @@ class Group(BaseGroup):
 
     def next(self, timeout: float | None = None) -> Event:
         """Waits for the next event. After the last one, it raises the reason why there are no more."""
+        if (timeout is None or timeout >= 0) and (event := self._try_next(None)):
+            return event
         return self._group.next().wait(timeout)
 
     def shutdown(self) -> GivenUp:
@@ -52,7 +58,7 @@ class Group(BaseGroup):
 
     def __next__(self) -> Event:
         try:
-            return self.next()
+            return self._try_next(None) or self.next()
         except Closed:
             raise StopIteration from None
 
@@ -104,12 +110,12 @@ class Replica(BaseReplica[S]):
         return self._replica.compare_states().wait(timeout)
 
     def read(self, reader: Callable[[S], _T], timeout: float | None = None) -> _T:
-        """Calls `reader` with a state that has all acknowledged commands. It must copy what it returns."""
-        return self._replica.read(lambda: reader(self._state)).wait(timeout)
+        """Calls `reader` with a state that has all acknowledged commands. Returns a copy of its result."""
+        return self._replica.read(self._copying(reader)).wait(timeout)
 
     def peek(self, reader: Callable[[S], _T], timeout: float | None = None) -> _T:
         """Calls `reader` with this member's state, which may be old. It needs no quorum."""
-        return self._replica.peek(lambda: reader(self._state)).wait(timeout)
+        return self._replica.peek(self._copying(reader)).wait(timeout)
 
     def changed(self, since: int = 0, timeout: float | None = None) -> int:
         """Waits for a change of the state or the voters after this index. Returns the index for the next call."""

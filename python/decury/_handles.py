@@ -39,6 +39,9 @@ class BaseGroup:
     def __init__(self, node: object, group: _native.Group) -> None:
         self._node = node
         self._owned = _lifetime.Owned(group)
+        # These two serve most messages, and check the process themselves.
+        self._try_send = group.try_send
+        self._try_next = group.try_next
 
     @property
     def _group(self) -> _native.Group:
@@ -56,7 +59,7 @@ class BaseGroup:
 
     def try_send(self, message: Payload) -> str | None:
         """Sends a message like `send` and returns its id, or returns None if that would have to wait."""
-        return self._group.try_send(to_bytes(message))
+        return self._try_send(to_bytes(message))
 
     def __repr__(self) -> str:
         return f"<decury group {self.name!r} with {list(self.members)}>"
@@ -169,7 +172,7 @@ class BaseNode(Generic[G]):
         leave_if_stuck: float | None = None,
         voters: Sequence[str] = (),
     ) -> G:
-        """Joins a group, and returns at once. If no peer is in the group, the node founds it after about a second.
+        """Joins a group, and returns at once. If no peer is in the group, the node founds it within 1.5 s.
 
         Keep the result: the node leaves a group to which nothing refers.
 

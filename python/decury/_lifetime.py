@@ -12,7 +12,7 @@ import weakref
 from typing import Generic, TypeVar
 
 from . import _native
-from .errors import Error, Failed, Timeout
+from .errors import Error, Timeout
 from .events import GivenUp
 
 _N = TypeVar("_N")
@@ -29,8 +29,7 @@ class Owned(Generic[_N]):
         self._handle = handle
 
     def get(self) -> _N:
-        if self._process != os.getpid():
-            raise Failed("a node does not survive fork; create it in the process that uses it")
+        _native.check_process(self._process)
         return self._handle
 
 
@@ -42,7 +41,6 @@ _descriptors: dict[int, os.stat_result] = {}
 in_state: set[int] = set()
 """The library's threads that are in a method of a replica's state."""
 
-_NO_TASK = _native.Waker(2**64 - 1)
 _imported_in = os.getpid()
 _hooked_in: int | None = None
 
@@ -91,7 +89,7 @@ def _forget_closed() -> None:
     for _ in range(len(_closing)):
         with contextlib.suppress(IndexError, Error):
             call = _closing.popleft()
-            if call.poll(_NO_TASK) is None:
+            if call.poll(None) is None:
                 _closing.append(call)
 
 

@@ -1,4 +1,4 @@
-"""The thread that passes on news from the library's threads: wake-ups of tasks, and lines of the log."""
+"""The thread that passes on news from the library's threads: lines of the log, and rings for some event loops."""
 
 import contextlib
 import logging
@@ -12,7 +12,7 @@ from . import _native
 from .errors import Failed
 
 listeners: dict[int, Callable[[], object]] = {}
-"""The functions to call for the wakers with these numbers."""
+"""The functions to call for the bells with these numbers."""
 
 _lock = threading.Lock()
 _is_running = False

@@ -1,12 +1,14 @@
 """The calls of a replica that never wait, which blocking code and asyncio share."""
 
 import contextlib
+import copy
 import json
 import logging
 import os
+import pickle
 import threading
 import weakref
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any, Generic, Protocol, TypeVar
 
@@ -25,7 +27,7 @@ class StateMachine(Protocol):
     """
 
     def apply(self, command: Any, /) -> object:
-        """Changes the state, and returns the result for the member that has submitted the command.
+        """Changes the state, and returns a result. The member that has submitted the command gets a deep copy of it.
 
         The command has been through JSON, so tuples are lists and keys are texts. All members must come to the same
         state: use no clock, random numbers, files or order of a set. An exception stops the replica at every member,
@@ -40,6 +42,12 @@ class StateMachine(Protocol):
 
 
 S = TypeVar("S", bound=StateMachine)
+_T = TypeVar("_T")
+
+_IMMUTABLE = frozenset({type(None), bool, int, float, str, bytes})
+
+encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
+_decode = json.JSONDecoder().decode
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,20 +100,23 @@ class _Adapter:
         self._takes_stamps = callable(getattr(state, "before_apply", None))
 
     def _call(self, method: str, *arguments: object) -> object:
-        _lifetime.in_state.add(threading.get_ident())
+        _lifetime.in_state.add(thread := threading.get_ident())
         try:
             return getattr(self._state, method)(*arguments)
         finally:
-            _lifetime.in_state.discard(threading.get_ident())
+            _lifetime.in_state.discard(thread)
 
     def apply(self, command: str, index: int, time: float) -> object:
         try:
             if self._takes_stamps:
                 self._call("before_apply", index, time)
-            return self._call("apply", json.loads(command))
+            return self._call("apply", _decode(command))
         except Exception:
             logging.getLogger("decury").exception("apply has failed")
             raise
+
+    def copy_result(self, result: object) -> object:
+        return _copy(result, "the command has taken effect, but its result")
 
     def save_result(self, result: object) -> str:
         try:
@@ -128,8 +139,18 @@ class _Adapter:
             raise TypeError("load changes its own object, and returns None")
 
 
-def encode(command: object) -> str:
-    return json.dumps(command, ensure_ascii=False, separators=(",", ":"))
+def _copy(value: _T, what: str) -> _T:
+    """Copies what leaves the state. Otherwise a caller who changes it would change this member's state alone."""
+    if type(value) in _IMMUTABLE:
+        return value
+    # This is ten times as fast as `deepcopy`, but fails at local classes and functions.
+    with contextlib.suppress(Exception):
+        copied: _T = pickle.loads(pickle.dumps(value, pickle.HIGHEST_PROTOCOL))
+        return copied
+    try:
+        return copy.deepcopy(value)
+    except Exception as error:
+        raise TypeError(f"{what} cannot be copied ({error}); return plain data, such as a list") from error
 
 
 def unsigned(argument: str, number: int, bits: int = 64) -> int:
@@ -227,6 +248,9 @@ class BaseReplica(Generic[S]):
     @property
     def _replica(self) -> _native.Replica:
         return self._owned.get()
+
+    def _copying(self, reader: Callable[[S], _T]) -> Callable[[], _T]:
+        return lambda: _copy(reader(self._state), "the reader's result")
 
     def _shutdown(self) -> "_native.Call[None]":
         self._keeper.detach()

@@ -2,15 +2,14 @@
 
 import asyncio
 import contextlib
-import itertools
-import weakref
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from . import _native, _news
+from . import _native
 from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, to_bytes
 from ._lifetime import HURRIED
 from ._replica import BaseReplica, S, StateComparison, encode, unsigned
+from ._tasks import finish, try_at_once
 from .errors import Closed, Stuck
 from .events import Event, GivenUp
 
@@ -21,69 +20,26 @@ __all__ = ["Group", "Node", "Replica"]
 
 _T = TypeVar("_T")
 
-_numbers = itertools.count()
-_YIELD_EVERY = 128
-
-
-class _Caller:
-    """A task, which the library recognises by its waker."""
-
-    def __init__(self) -> None:
-        self.number = next(_numbers)
-        self.waker = _native.Waker(self.number)
-        self.calls = 0
-
-
-_callers: "weakref.WeakKeyDictionary[asyncio.Task[object], _Caller]" = weakref.WeakKeyDictionary()
-
-
-def _caller() -> _Caller:
-    task = asyncio.current_task()
-    if task is None:
-        raise RuntimeError("decury.aio needs a task of asyncio")
-    if task not in _callers:
-        _callers[task] = _Caller()
-    return _callers[task]
-
-
-async def _finish(call: "_native.Call[_T]") -> _T:
-    caller = _caller()
-    loop = asyncio.get_running_loop()
-    woken = asyncio.Event()
-    _news.listeners[caller.number] = lambda: loop.call_soon_threadsafe(woken.set)
-    try:
-        caller.calls += 1
-        # A task whose calls never have to wait would keep the others from running.
-        if caller.calls % _YIELD_EVERY == 0:
-            await asyncio.sleep(0)
-        while (result := call.poll(caller.waker)) is None:
-            await woken.wait()
-            woken.clear()
-        return result[0]
-    finally:
-        del _news.listeners[caller.number]
-        call.cancel()
-
 
 class _Turns:
     """Lets sends take effect in the order in which they began, even if some wait for room."""
 
     def __init__(self) -> None:
+        self.calls = 0
         self._lock = asyncio.Lock()
         self._stuck: Stuck | None = None
 
-    async def __aenter__(self) -> None:
+    async def take(self, call: "_native.Call[_T]") -> _T:
         former = self._stuck
-        await self._lock.acquire()
-        if self._stuck is not former:
-            # All sends that were waiting fail together, instead of each after its own wait.
-            self._lock.release()
-            raise Stuck(str(self._stuck))
-
-    async def __aexit__(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
-        if isinstance(error, Stuck):
-            self._stuck = Stuck(str(error))
-        self._lock.release()
+        async with self._lock:
+            if self._stuck is not former:
+                # All sends that were waiting fail together, instead of each after its own wait.
+                raise Stuck(str(self._stuck))
+            try:
+                return await finish(call)
+            except Stuck as error:
+                self._stuck = Stuck(str(error))
+                raise
 
 
 class Group(BaseGroup):
@@ -95,45 +51,56 @@ class Group(BaseGroup):
 
     def __init__(self, node: object, group: _native.Group) -> None:
         super().__init__(node, group)
-        self._waiting: weakref.WeakValueDictionary[object, _Turns] = weakref.WeakValueDictionary()
+        self._waiting: dict[object, _Turns] = {}
 
-    def _turns(self, is_direct: bool = False) -> _Turns:
-        return self._waiting.setdefault((asyncio.get_running_loop(), is_direct), _Turns())
+    async def _in_turn(self, call: "_native.Call[_T]", is_direct: bool = False) -> _T:
+        line = (asyncio.get_running_loop(), is_direct)
+        turns = self._waiting.get(line) or self._waiting.setdefault(line, _Turns())
+        turns.calls += 1
+        try:
+            return await turns.take(call)
+        finally:
+            turns.calls -= 1
+            if turns.calls == 0:
+                del self._waiting[line]
 
     async def send(self, message: Payload) -> str:
         """Sends 1 to 65,536 bytes to all members, this one included. Returns the message's id once it is queued."""
-        return await self.send_all([message])
+        payload = message if type(message) is bytes else to_bytes(message)
+        # A send that neither waits nor overtakes another one needs no turn.
+        if not self._waiting and try_at_once() and (sent := self._try_send(payload)):
+            return sent
+        return await self.send_all([payload])
 
     async def send_all(self, messages: Sequence[Payload]) -> str:
         """Sends all these messages or none. Returns the id of the last message sent so far."""
-        payloads = all_to_bytes(messages)
-        async with self._turns():
-            return await _finish(self._group.send(payloads))
+        return await self._in_turn(self._group.send(all_to_bytes(messages)))
 
     async def send_to(self, member: str, message: Payload) -> None:
         """Sends a message to one member of the current view, which gets it as `Direct`."""
-        payload = to_bytes(message)
-        async with self._turns(is_direct=True):
-            await _finish(self._group.send_to(member, payload))
+        await self._in_turn(self._group.send_to(member, to_bytes(message)), is_direct=True)
 
     async def flush(self) -> None:
         """Waits until all members that remain hold the messages sent so far."""
-        await _finish(self._group.flush())
+        await finish(self._group.flush())
 
     async def next(self) -> Event:
         """Waits for the next event. After the last one, it raises the reason why there are no more."""
-        return await _finish(self._group.next())
+        waker = try_at_once()
+        return (waker and self._try_next(waker)) or await finish(self._group.next())
 
     async def shutdown(self) -> GivenUp:
         """Leaves the group once all members hold this one's messages. Returns those that it had to give up."""
-        return await _finish(self._group.shutdown())
+        return await finish(self._group.shutdown())
 
     def __aiter__(self) -> "Group":
         return self
 
     async def __anext__(self) -> Event:
         try:
-            return await self.next()
+            # This is `next`, without the cost of another coroutine.
+            waker = try_at_once()
+            return (waker and self._try_next(waker)) or await finish(self._group.next())
         except Closed:
             raise StopAsyncIteration from None
 
@@ -145,7 +112,7 @@ class Node(BaseNode[Group]):
 
     async def close(self) -> list[GivenUp]:
         """Leaves all groups after the messages sent so far. Returns those that it had to give up."""
-        return await _finish(self._close())
+        return await finish(self._close())
 
     async def __aenter__(self) -> "Self":
         return self
@@ -165,7 +132,7 @@ class Replica(BaseReplica[S]):
 
     async def submit(self, command: object) -> Any:
         """Applies a command at all members, and returns its result. It is anything with up to 64,997 bytes of JSON."""
-        return await _finish(self._replica.submit(encode(command)))
+        return await finish(self._replica.submit(encode(command)))
 
     async def submit_once(self, caller: str, number: int, command: object) -> tuple[bool, Any]:
         """Submits a command that can be repeated after any error, also at another member. Returns True and its result.
@@ -174,27 +141,27 @@ class Replica(BaseReplica[S]):
         With `keep_results`, the caller's last number gets its first result instead of None, after a trip through JSON.
         A caller is remembered for five minutes, and while it is among the latest 65,536.
         """
-        return await _finish(self._replica.submit_once(caller, unsigned("number", number), encode(command)))
+        return await finish(self._replica.submit_once(caller, unsigned("number", number), encode(command)))
 
     async def submit_retrying(self, caller: str, number: int, command: object) -> tuple[bool, Any]:
         """Repeats `submit_once` until it has a result. It raises `Unknown` once a repeat would no longer be safe."""
-        return await _finish(self._replica.submit_retrying(caller, unsigned("number", number), encode(command)))
+        return await finish(self._replica.submit_retrying(caller, unsigned("number", number), encode(command)))
 
     async def compare_states(self) -> StateComparison:
         """Has each member hash what `save` returns after the same command, and says which of them agree."""
-        return await _finish(self._replica.compare_states())
+        return await finish(self._replica.compare_states())
 
     async def read(self, reader: Callable[[S], _T]) -> _T:
-        """Calls `reader` with a state that has all acknowledged commands. It must copy what it returns."""
-        return await _finish(self._replica.read(lambda: reader(self._state)))
+        """Calls `reader` with a state that has all acknowledged commands. Returns a copy of its result."""
+        return await finish(self._replica.read(self._copying(reader)))
 
     async def peek(self, reader: Callable[[S], _T]) -> _T:
         """Calls `reader` with this member's state, which may be old. It needs no quorum."""
-        return await _finish(self._replica.peek(lambda: reader(self._state)))
+        return await finish(self._replica.peek(self._copying(reader)))
 
     async def changed(self, since: int = 0) -> int:
         """Waits for a change of the state or the voters after this index. Returns the index for the next call."""
-        return await _finish(self._replica.changed(unsigned("since", since)))
+        return await finish(self._replica.changed(unsigned("since", since)))
 
     async def leader_changed(self, known: str | None = None) -> str | None:
         """Waits until the leader is another than `known`, and returns it. None means that there is none.
@@ -203,23 +170,23 @@ class Replica(BaseReplica[S]):
         minute if it rests. Use the `term` in `info` as a fence, and reset that when terms begin anew, as
         `ReplicaInfo.term` describes.
         """
-        return await _finish(self._replica.leader_changed(known))
+        return await finish(self._replica.leader_changed(known))
 
     async def add_voter(self, member: str) -> None:
         """Makes a member a voter, once it holds the state. Start its replica first."""
-        await _finish(self._replica.add_voter(member))
+        await finish(self._replica.add_voter(member))
 
     async def remove_voter(self, member: str) -> None:
         """Takes a member's vote away, whether it runs or not."""
-        await _finish(self._replica.remove_voter(member))
+        await finish(self._replica.remove_voter(member))
 
     async def recover(self) -> None:
         """Continues with the newest copy in reach after most voters have lost theirs. That may lose commands."""
-        await _finish(self._replica.recover())
+        await finish(self._replica.recover())
 
     async def shutdown(self) -> None:
         """Stops this member's replica, and closes its directory. Closing the node does that too."""
-        await _finish(self._shutdown())
+        await finish(self._shutdown())
 
     async def __aenter__(self) -> "Self":
         return self

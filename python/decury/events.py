@@ -27,6 +27,15 @@ class _GroupMessage(_Content):
     """In safe order, whether every member of the view has the message."""
 
 
+class _Draft(_GroupMessage):
+    """The native module fills this, and then changes its class. That is quick, because no code in Python runs."""
+
+    __slots__ = ()
+    __init__ = object.__init__
+    __setattr__ = object.__setattr__
+    __delattr__ = object.__delattr__
+
+
 @dataclass(frozen=True, slots=True)
 class Message(_GroupMessage):
     """A message to all members, this one's own included."""

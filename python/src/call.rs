@@ -9,8 +9,9 @@ use std::time::{Duration, Instant};
 use pyo3::IntoPyObjectExt;
 use pyo3::prelude::*;
 
+use crate::bell::Waker;
 use crate::errors::{invalid, raise};
-use crate::news::Waker;
+use crate::process::process_id;
 
 /// The longest time for which the main thread does not look for Ctrl-C.
 const SIGNALS_EVERY: Duration = Duration::from_millis(50);
@@ -29,6 +30,15 @@ impl Wake for Unpark {
 thread_local! {
     /// The library recognises a thread by its waker.
     static WAKER: task::Waker = Arc::new(Unpark(thread::current())).into();
+}
+
+/// Polls a future once: for a task, or without its waker for this thread.
+pub(crate) fn poll_once<F: Future + Unpin>(future: &mut F, waker: Option<&Waker>) -> Poll<F::Output> {
+    let mut poll = |waker: &task::Waker| Pin::new(&mut *future).poll(&mut Context::from_waker(waker));
+    match waker {
+        Some(Waker(waker)) => poll(waker),
+        None => WAKER.with(poll),
+    }
 }
 
 /// Converts seconds. Times that are too long to count last for ever.
@@ -60,7 +70,7 @@ impl Call {
         T: for<'py> IntoPyObject<'py>,
     {
         let converted = async { work.await.and_then(|value| Python::attach(|py| value.into_py_any(py))) };
-        Call(Mutex::new(Some(Box::pin(converted))), std::process::id())
+        Call(Mutex::new(Some(Box::pin(converted))), process_id())
     }
 
     fn swap(&self, work: Option<Work>) -> Option<Work> {
@@ -81,9 +91,7 @@ impl Call {
         loop {
             // The library takes this thread for a task, and so says "pending" once in a while although it has a result.
             for _ in 0..2 {
-                if let Poll::Ready(result) =
-                    WAKER.with(|waker| work.as_mut().poll(&mut Context::from_waker(waker)))
-                {
+                if let Poll::Ready(result) = poll_once(&mut work, None) {
                     return result;
                 }
             }
@@ -98,9 +106,9 @@ impl Call {
     }
 
     /// Returns the result in a tuple, or nothing until the waker is woken.
-    fn poll(&self, waker: &Waker) -> PyResult<Option<(Py<PyAny>,)>> {
+    fn poll(&self, waker: Option<&Waker>) -> PyResult<Option<(Py<PyAny>,)>> {
         let mut work = self.take()?;
-        let Poll::Ready(result) = work.as_mut().poll(&mut Context::from_waker(&waker.0)) else {
+        let Poll::Ready(result) = poll_once(&mut work, waker) else {
             self.swap(Some(work));
             return Ok(None);
         };

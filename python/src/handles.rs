@@ -1,6 +1,7 @@
 //! The library's `Node` and `Group`. Each method that may wait returns a [`Call`].
 
 use std::sync::{Mutex, PoisonError};
+use std::task::Poll;
 
 use decury::base::limits::HISTORY_MAX;
 use decury::{GroupKey, GroupOptions, Order, TrySendError, UserName, UserSecret};
@@ -9,8 +10,10 @@ use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedBytes;
 use pyo3::types::PyTuple;
 
-use crate::call::{Call, duration, on_thread};
+use crate::bell::Waker;
+use crate::call::{Call, duration, on_thread, poll_once};
 use crate::errors::{invalid, of_group, of_node};
+use crate::process::check_process;
 use crate::{events, figures};
 
 pub(crate) fn secret(bytes: &[u8]) -> PyResult<[u8; 32]> {
@@ -182,6 +185,7 @@ impl Group {
     }
 
     fn try_send(&self, message: &[u8]) -> PyResult<Option<String>> {
+        check_process(self.1)?;
         match self.0.try_send(message) {
             Ok(id) => Ok(Some(id.to_string())),
             Err(TrySendError::Failed(_, error)) => Err(of_group(error)),
@@ -199,6 +203,15 @@ impl Group {
     fn flush(&self) -> Call {
         let group = self.0.clone();
         Call::new(async move { group.flush().await.map(|()| None::<bool>).map_err(of_group) })
+    }
+
+    /// Returns an event if that needs no wait. Without a task's waker, the reader is this thread.
+    fn try_next(&self, py: Python<'_>, waker: Option<&Waker>) -> PyResult<Option<Py<PyAny>>> {
+        check_process(self.1)?;
+        match poll_once(&mut self.0.next(), waker) {
+            Poll::Ready(event) => events::convert(py, event.map_err(of_group)?).transpose(),
+            Poll::Pending => Ok(None),
+        }
     }
 
     fn next(&self) -> Call {

@@ -2,12 +2,14 @@
 //!
 //! Only the threads that use a replica's state take Python's lock, and no call holds it while it waits.
 
+mod bell;
 mod call;
 mod errors;
 mod events;
 mod figures;
 mod handles;
 mod news;
+mod process;
 mod replica;
 
 use decury::chat;
@@ -31,12 +33,14 @@ fn _native(module: &Bound<'_, PyModule>) -> PyResult<()> {
     news::collect_logs();
     module.add("VERSION", env!("CARGO_PKG_VERSION"))?;
     module.add_class::<call::Call>()?;
-    module.add_class::<news::Waker>()?;
+    module.add_class::<bell::Bell>()?;
+    module.add_class::<bell::Waker>()?;
     module.add_class::<handles::Node>()?;
     module.add_class::<handles::Group>()?;
     module.add_class::<replica::Replica>()?;
     module.add_function(wrap_pyfunction!(replica::release_states, module)?)?;
     module.add_function(wrap_pyfunction!(news::next_news, module)?)?;
+    module.add_function(wrap_pyfunction!(process::check_process, module)?)?;
     module.add_function(wrap_pyfunction!(chat_write, module)?)?;
     module.add_function(wrap_pyfunction!(chat_read, module)?)
 }

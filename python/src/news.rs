@@ -1,8 +1,7 @@
-//! News from the library's threads for one thread of Python: wake-ups of asyncio's tasks, and lines of the log.
+//! News from the library's threads for one thread of Python: lines of the log, and the rings of bells without a socket.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Condvar, Mutex, PoisonError};
-use std::task::{self, Wake};
+use std::sync::{Condvar, Mutex, PoisonError};
 
 use decury::io::PerProcess;
 use log::{Level, LevelFilter, Log, Metadata, Record};
@@ -11,7 +10,7 @@ use pyo3::prelude::*;
 /// The number of waiting news from which lines of the log are dropped.
 const LINES_MAX: usize = 1_000;
 
-/// The number of a waker, or a level of Python's `logging` with a text.
+/// The number of a bell, or a level of Python's `logging` with a text.
 type News = (u64, Option<String>);
 
 static NEWS: PerProcess<NewsQueue> = PerProcess::new();
@@ -22,7 +21,7 @@ struct NewsQueue {
     arrived: Condvar,
 }
 
-fn post(news: News) {
+pub(crate) fn post(news: News) {
     let NewsQueue { queue, arrived } = NEWS.get();
     let mut queue = queue.lock().unwrap_or_else(PoisonError::into_inner);
     if news.1.is_none() || queue.len() < LINES_MAX {
@@ -40,26 +39,6 @@ pub(crate) fn next_news(py: Python<'_>) -> Vec<News> {
         let queue = arrived.wait_while(queue, |queue| queue.is_empty());
         queue.unwrap_or_else(PoisonError::into_inner).drain(..).collect()
     })
-}
-
-struct Post(u64);
-
-impl Wake for Post {
-    fn wake(self: Arc<Self>) {
-        post((self.0, None));
-    }
-}
-
-/// Wakes a task by its number.
-#[pyclass(frozen, module = "decury._native")]
-pub(crate) struct Waker(pub(crate) task::Waker);
-
-#[pymethods]
-impl Waker {
-    #[new]
-    fn new(number: u64) -> Waker {
-        Waker(Arc::new(Post(number)).into())
-    }
 }
 
 struct Logger;

@@ -1,12 +1,15 @@
 //! The library's `Replica`, with a state machine in Python. Its commands are JSON.
 
+use std::cell::Cell;
 use std::io::{self, Read, Write};
 use std::panic::resume_unwind;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{PoisonError, RwLock};
 
 use decury::io::PerProcess;
 use decury::{CommandStamp, GroupKey, ReplicaOptions, StateMachine};
+use pyo3::intern;
 use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedBytes;
 use pyo3::types::{PyBytes, PyTuple};
@@ -16,18 +19,50 @@ use crate::errors::{invalid, of_replica};
 use crate::events::names;
 use crate::handles::{Node, secret};
 
-/// Whether Python is ending. The library's threads hold the lock while they run Python's code.
-static IS_ENDING: PerProcess<RwLock<bool>> = PerProcess::new();
+const ENDING: &str = "Python is ending";
 
+/// The way of the library's threads into Python. It closes when Python ends.
+#[derive(Default)]
+struct Gate {
+    is_closed: AtomicBool,
+    /// The threads share this lock while they are in Python.
+    inside: RwLock<()>,
+}
+
+static GATE: PerProcess<Gate> = PerProcess::new();
+
+thread_local! {
+    /// The gate, while this thread is inside. Taking its lock again would block once it is closing.
+    static PASSED: Cell<Option<&'static Gate>> = const { Cell::new(None) };
+}
+
+/// Notes that the thread is outside again, also in a panic.
+struct Exit;
+
+impl Drop for Exit {
+    fn drop(&mut self) {
+        PASSED.set(None);
+    }
+}
+
+/// Works in Python, unless that is ending.
 fn attach<T>(work: impl FnOnce(Python<'_>) -> T) -> Option<T> {
-    let is_ending = IS_ENDING.get().read().unwrap_or_else(PoisonError::into_inner);
-    if *is_ending { None } else { Python::try_attach(work) }
+    if let Some(gate) = PASSED.get() {
+        return if gate.is_closed.load(Ordering::SeqCst) { None } else { Python::try_attach(work) };
+    }
+    let gate = GATE.get();
+    let _inside = gate.inside.read().unwrap_or_else(PoisonError::into_inner);
+    PASSED.set(Some(gate));
+    let _exit = Exit;
+    attach(work)
 }
 
 /// Waits until the library's threads have left Python for good. It would kill them at its end, and crash the process.
 #[pyfunction]
 pub(crate) fn release_states() -> PyResult<Call> {
-    let released = on_thread(|| *IS_ENDING.get().write().unwrap_or_else(PoisonError::into_inner) = true)?;
+    let gate = GATE.get();
+    gate.is_closed.store(true, Ordering::SeqCst);
+    let released = on_thread(|| drop(gate.inside.write()))?;
     Ok(Call::new(async {
         released.await;
         Ok(None::<bool>)
@@ -41,13 +76,13 @@ struct State {
     stamp: CommandStamp,
 }
 
-/// A command's result, and whether the command has had its effect now.
-struct Output(bool, Py<PyAny>);
+/// A command's result, or why it cannot be handed over, and whether the command has had its effect now.
+struct Output(bool, PyResult<Py<PyAny>>);
 
 impl State {
     fn call<T>(&self, work: impl FnOnce(&Bound<'_, PyAny>) -> PyResult<T>) -> io::Result<T> {
         let result = attach(|py| work(self.adapter.bind(py)).map_err(|error| error.to_string()));
-        result.unwrap_or_else(|| Err("Python is ending".to_owned())).map_err(io::Error::other)
+        result.unwrap_or_else(|| Err(ENDING.to_owned())).map_err(io::Error::other)
     }
 }
 
@@ -55,21 +90,33 @@ impl StateMachine for State {
     type Command = String;
     type Output = Output;
 
+    fn around_entry<T>(apply_all: impl FnOnce() -> T) -> T {
+        let mut pending = Some(apply_all);
+        let mut run = || pending.take().map(|apply_all| apply_all());
+        // If Python is ending, the first command fails.
+        let done = attach(|_| run()).unwrap_or_else(run);
+        done.unwrap_or_else(|| unreachable!("the commands are applied once"))
+    }
+
     fn before_apply(&mut self, stamp: CommandStamp) {
         self.stamp = stamp;
     }
 
     fn apply(&mut self, command: String) -> Output {
         let arguments = (command, self.stamp.index, self.stamp.time.as_secs_f64());
-        let result = self.call(|state| state.call_method1("apply", arguments).map(Bound::unbind));
+        let result =
+            self.call(|state| state.call_method1(intern!(state.py(), "apply"), arguments).map(Bound::unbind));
         // This stops the replica as a panic does, but prints nothing.
-        Output(true, result.unwrap_or_else(|error| resume_unwind(Box::new(error.to_string()))))
+        Output(true, Ok(result.unwrap_or_else(|error| resume_unwind(Box::new(error.to_string())))))
+    }
+
+    fn hand_over(&self, Output(is_first, result): Output) -> Output {
+        let copied = attach(|py| self.adapter.call_method1(py, intern!(py, "copy_result"), (result?,)));
+        Output(is_first, copied.unwrap_or_else(|| resume_unwind(Box::new(ENDING))))
     }
 
     fn save_output(&self, Output(_, result): &Output) -> Option<Vec<u8>> {
-        if !self.keeps_results {
-            return None;
-        }
+        let result = result.as_ref().ok().filter(|_| self.keeps_results)?;
         let saved = self.call(|state| state.call_method1("save_result", (result,))?.extract::<String>());
         saved.ok().map(String::into_bytes)
     }
@@ -77,7 +124,7 @@ impl StateMachine for State {
     fn load_output(&self, saved: &[u8]) -> Option<Output> {
         let saved = std::str::from_utf8(saved).ok()?;
         let result = self.call(|state| state.call_method1("load_result", (saved,)).map(Bound::unbind));
-        result.ok().map(|result| Output(false, result))
+        result.ok().map(|result| Output(false, Ok(result)))
     }
 
     fn save(&self, to: &mut dyn Write) -> io::Result<()> {
@@ -118,8 +165,10 @@ fn with_id(
     call: impl Future<Output = Result<Option<Output>, decury::ReplicaError>> + Send + 'static,
 ) -> Call {
     Call::new(async {
-        let output = call.await.map_err(of_replica)?;
-        Ok(output.map_or((false, None), |Output(is_first, result)| (is_first, Some(result))))
+        match call.await.map_err(of_replica)? {
+            Some(Output(is_first, result)) => Ok((is_first, Some(result?))),
+            None => Ok((false, None)),
+        }
     })
 }
 
@@ -166,7 +215,7 @@ impl Replica {
 
     fn submit(&self, command: String) -> Call {
         let call = self.0.submit(&command);
-        Call::new(async { call.await.map(|Output(_, result)| result).map_err(of_replica) })
+        Call::new(async { call.await.map(|Output(_, result)| result).map_err(of_replica)? })
     }
 
     fn submit_once(&self, caller: &str, number: u64, command: String) -> Call {

@@ -1,7 +1,11 @@
 import asyncio
 import contextlib
+import gc
 import logging
+import os
+import sys
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -45,9 +49,127 @@ async def converse():
     assert [event async for event in at_bob] == []
 
 
-def test_one_loop_sends_a_burst_and_cancelled_reads_lose_nothing():
+class LoopOfWindows(asyncio.SelectorEventLoop):
+    def add_reader(self, *_arguments):
+        raise NotImplementedError
+
+
+@pytest.fixture(params=[asyncio.new_event_loop, LoopOfWindows])
+def run(request):
+    def run(main):
+        with contextlib.closing(request.param()) as loop:
+            return loop.run_until_complete(main)
+
+    return run
+
+
+def test_one_loop_sends_a_burst_and_cancelled_reads_lose_nothing(run):
     for _ in range(2):
-        asyncio.run(converse())
+        run(converse())
+
+
+def test_loops_on_several_threads_share_a_group(run):
+    async def read(group):
+        return [int((await until(group, decury.Message)).text) for _ in range(500)]
+
+    async def write(group):
+        for number in range(1000):
+            await group.send(str(number))
+            await group.flush()
+
+    node = aio.Node("ann", bind="127.0.0.1:0")
+    group = node.open("lobby")
+    with ThreadPoolExecutor() as threads:
+        first, second, _ = threads.map(run, [read(group), read(group), write(group)])
+    assert (sorted(first), sorted(second), sorted(first + second)) == (first, second, list(range(1000)))
+    run(node.close())
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="it counts descriptors in /proc")
+def test_ended_loops_leave_nothing_open(run):
+    async def echo():
+        await group.send("x")
+        await until(group, decury.Message)
+        await group.flush()
+
+    def leftovers():
+        gc.collect()
+        return len(os.listdir("/proc/self/fd")) + len(decury._news.listeners)
+
+    node = aio.Node("ann", bind="127.0.0.1:0")
+    group = node.open("lobby")
+    run(echo())
+    before = leftovers()
+    for _ in range(20):
+        run(echo())
+    assert leftovers() <= before
+    run(node.close())
+
+
+def test_calls_that_never_wait_let_other_tasks_run_and_can_be_cancelled_without_effect():
+    async def cancel_after_its_first_turn(work):
+        task = asyncio.create_task(work)
+        await asyncio.sleep(0)
+        task.cancel()
+        await asyncio.wait([task])
+        assert task.cancelled()
+
+    async def main():
+        async with aio.Node("ann", bind="127.0.0.1:0") as node:
+            group, sent, read = node.open("lobby"), [], []
+
+            async def write():
+                while len(sent) < 250:
+                    sent.append(await group.send("x"))
+
+            async def take():
+                async for event in group:
+                    read.append(event.id)
+
+            await until(group, decury.View)
+            await cancel_after_its_first_turn(write())
+            await write()
+            await group.shutdown()
+            await cancel_after_its_first_turn(take())
+            await take()
+            assert read == sent
+
+    asyncio.run(main())
+
+
+def test_a_short_send_does_not_overtake_one_that_waits_for_room():
+    async def main():
+        async with aio.Node("ann", bind="127.0.0.1:0") as node:
+            group = node.open("lobby", never_found=True)
+            sends = []
+            while all(send.done() for send in sends):
+                sends.append(asyncio.create_task(group.send(str(len(sends)).ljust(60_000))))
+                await asyncio.sleep(0)
+            async with aio.Node("bob", bind="127.0.0.1:0") as bob:
+                at_bob = bob.open("lobby")
+                bob.add_peer(node.address)
+                readers = [until(it, decury.Message, lambda it: it.text == "last") for it in (group, at_bob)]
+                *_, last, first_read, _ = await asyncio.gather(*sends, group.send("last"), *readers)
+                assert first_read.id == last and last.endswith(f"-{len(sends) + 1}")
+
+    asyncio.run(main())
+
+
+def test_a_task_that_nothing_refers_to_goes_on_waiting(run):
+    async def main():
+        async with aio.Node("ann", bind="127.0.0.1:0") as node:
+            group, texts = node.open("lobby"), asyncio.Queue()
+
+            async def read():
+                texts.put_nowait((await until(group, decury.Message)).text)
+
+            asyncio.create_task(read())  # noqa: RUF006
+            await asyncio.sleep(0)
+            gc.collect()
+            await group.send("kept")
+            assert await texts.get() == "kept"
+
+    run(main())
 
 
 @pytest.mark.parametrize("size", [1, 60_000])
@@ -79,23 +201,25 @@ def test_a_cancelled_send_gives_its_turn_to_the_next() -> None:
 
 
 def test_tasks_wake_up_after_a_log_filter_has_raised(
-    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], run
 ) -> None:
-    has_raised = threading.Event()
+    has_raised = threading.Semaphore(0)
 
     def broken(record: logging.LogRecord) -> bool:
-        has_raised.set()
+        has_raised.release()
         raise KeyError("request_id")
 
     async def main() -> None:
-        async with aio.Node("ann", bind="127.0.0.1:0", peers=["[::1]:9"]) as node:
-            has_raised.wait()
+        async with aio.Node("ann", bind="127.0.0.1:0", peers=["[::1]:8", "[::1]:9"]) as node:
+            # The second line shows that the first one's error is printed.
+            has_raised.acquire()
+            has_raised.acquire()
             group = node.open("lobby")
             await group.send("hello")
             assert (await until(group, decury.Message)).text == "hello"
 
     monkeypatch.setattr(logging.getLogger("decury"), "filters", [broken])
-    asyncio.run(main())
+    run(main())
     assert "request_id" in capsys.readouterr().err
 
 

@@ -1,4 +1,6 @@
+import dataclasses
 import logging
+import pickle
 import queue
 import threading
 from logging.handlers import QueueHandler
@@ -88,6 +90,7 @@ def test_a_full_queue_gives_none_and_timeouts_and_its_messages_come_back(start):
         (lambda node, group: group.send_all("text"), TypeError, "list of messages"),
         (lambda node, group: group.send_to("bob", b"x"), decury.NoSuchMember, "wait for a view"),
         (lambda node, group: group.next(timeout=float("nan")), ValueError, "seconds"),
+        (lambda node, group: group.send(b"x", timeout=-1), ValueError, "seconds"),
         (lambda node, group: decury.chat.reply("7", "x"), ValueError, "id"),
     ],
 )
@@ -95,6 +98,17 @@ def test_wrong_use_says_what_to_do(start, use, error, advice):
     node = start("ann")
     with pytest.raises(error, match=advice):
         use(node, node.open("lobby"))
+
+
+def test_a_delivered_message_is_an_ordinary_frozen_dataclass(start):
+    group = start("ann").open("lobby", order="safe")
+    sent = group.send("hello")
+    message = until(group, decury.Message)
+    built = decury.Message("ann", b"hello", sent, message.position, True)
+    assert (message, hash(message), repr(message)) == (built, hash(built), repr(built))
+    assert pickle.loads(pickle.dumps(message)) == dataclasses.replace(message) == built
+    with pytest.raises(dataclasses.FrozenInstanceError):
+        message.sender = "bob"
 
 
 def test_bytes_that_are_no_text_can_be_read():

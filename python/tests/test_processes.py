@@ -90,14 +90,43 @@ def test_the_log_says_that_a_group_is_full_and_that_a_refusal_is_final(start, tm
             time.sleep(0.02)
 
 
-def test_a_forked_child_is_told_that_the_node_is_not_its_own():
-    code = """
-import decury, os
-group = decury.Node("ann", bind="127.0.0.1:0").open("lobby")
-os.wait() if os.fork() else group.send("x")
+@pytest.mark.parametrize("fork", ["os.fork", "ctypes.PyDLL(None).fork"])
+@pytest.mark.parametrize("call", ["group.send('x')", "next(group)"])
+def test_a_forked_child_is_told_that_the_node_is_not_its_own(fork, call):
+    code = f"""
+import ctypes, decury, os, sys
+# No other thread may ask for Python's lock during a fork of which Python knows nothing.
+sys.setswitchinterval(1000)
+group, fork = decury.Node("ann", bind="127.0.0.1:0").open("lobby"), {fork}
+group.send("x")
+if fork():
+    os.wait()
+else:
+    try:
+        {call}
+    except decury.Failed as error:
+        os.write(1, str(error).encode())
+    os._exit(0)
 """
     with python(code) as process:
-        assert "does not survive fork" in process.stderr.read()
+        assert "does not survive fork" in process.stdout.read(), process.stderr.read()
+
+
+def test_ctrl_c_ends_a_task_that_never_has_to_wait():
+    code = """
+import asyncio, decury
+async def main():
+    async with decury.aio.Node("ann", bind="127.0.0.1:0") as node:
+        group = node.open("lobby")
+        print(await group.send("x"))
+        async for _ in group:
+            await group.send("x")
+asyncio.run(main())
+"""
+    with python(code) as process:
+        process.stdout.readline()
+        process.send_signal(signal.SIGINT)
+        assert process.wait(60) == -signal.SIGINT
 
 
 def test_children_of_a_program_that_logs_heavily_get_their_own_log_and_only_that() -> None:

@@ -117,6 +117,52 @@ def test_errors_are_typed_and_say_why(start, tmp_path):
             call()
 
 
+class Shares(Lines):
+    """Returns parts of itself."""
+
+    def apply(self, command):
+        class Local:
+            lines = None
+
+        self.lines.append([command])
+        local = Local()
+        local.lines = self.lines
+        return {"lock": self.gate, "local": local}.get(command, self.lines)
+
+
+def test_what_leaves_the_state_is_a_copy(start):
+    at_ann = decury.Replica(start("ann"), "lines", Shares(), voters=["ann"], give_up_after=60)
+    results = [
+        at_ann.submit("a"),
+        at_ann.submit_once("job", 1, "b")[1],
+        at_ann.submit_retrying("job", 2, "c")[1],
+        at_ann.submit("local").lines,
+        at_ann.read(lambda state: state.lines),
+        at_ann.peek(lambda state: state.lines),
+    ]
+    assert [len(result) for result in results] == [1, 2, 3, 4, 4, 4]
+    for result in results:
+        result[0].clear()
+    with pytest.raises(TypeError, match="has taken effect"):
+        at_ann.submit("lock")
+    with pytest.raises(TypeError, match="cannot be copied"):
+        at_ann.read(lambda state: state.gate)
+    assert at_ann.read(lines) == [["a"], ["b"], ["c"], ["local"], ["lock"]]
+
+
+def test_a_result_is_copied_before_the_next_command_of_its_entry():
+    async def main():
+        async with decury.aio.Node("ann", bind="127.0.0.1:0") as node:
+            at_ann = decury.aio.Replica(node, "lines", Shares(), voters=["ann"], give_up_after=60)
+            results = await asyncio.gather(*(at_ann.submit(n) for n in range(100)))
+            assert [len(result) for result in results] == list(range(1, 101))
+            for read in (at_ann.read, at_ann.peek):
+                (await read(lambda state: state.lines)).clear()
+            assert await at_ann.read(lines) == results[-1]
+
+    asyncio.run(main())
+
+
 class Stamps(Lines):
     def before_apply(self, index, time):
         self.stamp = [index, time]
@@ -219,6 +265,30 @@ with contextlib.suppress(decury.Timeout):
 """
     with python(code) as process:
         assert (process.stderr.read(), process.wait()) == ("", 0)
+
+
+def test_a_program_ends_quietly_between_the_commands_of_one_entry():
+    code = """
+import contextlib, decury, threading, time
+has_begun = threading.Event()
+class Slow:
+    def apply(self, command):
+        has_begun.set()
+        time.sleep(1)
+    save, load = (lambda _: b""), (lambda *_: None)
+node = decury.Node("ann", bind="127.0.0.1:0")
+replica = decury.Replica(node, "slow", Slow(), voters=["ann", "bob"], give_up_after=60)
+for _ in range(500):
+    with contextlib.suppress(decury.Timeout):
+        replica.submit(1, timeout=0)
+class Quick(Slow):
+    apply = lambda *_: None
+bob = decury.Node("bob", bind="127.0.0.1:0", peers=[node.address])
+other = decury.Replica(bob, "slow", Quick(), voters=["ann", "bob"])
+has_begun.wait()
+"""
+    with python(code) as process:
+        assert ("panic" in process.stderr.read(), process.wait()) == (False, 0)
 
 
 def test_nodes_meet_at_a_closed_tracker(start, tmp_path):

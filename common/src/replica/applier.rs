@@ -50,6 +50,13 @@ pub enum Job {
     Load(Snapshot),
 }
 
+impl Job {
+    /// Whether it applies an entry that has more than reads.
+    pub fn has_commands(&self) -> bool {
+        matches!(self, Job::Apply { packed, .. } if unpack(packed).any(|request| request.command().is_some()))
+    }
+}
+
 /// The result of a [`Job`].
 #[derive(Clone, Debug)]
 pub enum Done {
@@ -130,7 +137,10 @@ impl<S: StateMachine> Applier<S> {
                     let output = self.apply(request, stamp)?;
                     has_changed |= output.is_some();
                     if let Some((ticket, submitted)) = own.next() {
-                        let output = output.or_else(|| self.first_output(submitted));
+                        let output = match (output, &self.state) {
+                            (Some(output), Some(state)) => Some(state.hand_over(output)),
+                            _ => self.first_output(submitted),
+                        };
                         outcomes.push((ticket, output.map_or(Outcome::Passed(index), Outcome::Applied)));
                     }
                 }

@@ -82,4 +82,18 @@ pub trait StateMachine: Sized {
         drop(self);
         Self::load(from)
     }
+
+    /// Surrounds the commands of one entry. A binding takes its interpreter's lock here, once for all of them.
+    #[doc(hidden)]
+    fn around_entry<T>(apply_all: impl FnOnce() -> T) -> T {
+        apply_all()
+    }
+
+    /// Prepares the output of this member's own command for its caller, before the next command is applied.
+    ///
+    /// A binding copies it here if its language lets an output refer to the state.
+    #[doc(hidden)]
+    fn hand_over(&self, output: Self::Output) -> Self::Output {
+        output
+    }
 }

@@ -53,6 +53,7 @@ fn work<S: StateMachine>(
     let mut outcomes = Vec::new();
     let run = || match (job, saved_state) {
         (Job::Load(snapshot), Some(mut from)) => applier.load(&snapshot, &mut from),
+        (job, _) if job.has_commands() => S::around_entry(|| applier.run(job, &mut outcomes)),
         (job, _) => applier.run(job, &mut outcomes),
     };
     let mut has_changed = false;
