@@ -47,7 +47,7 @@ _T = TypeVar("_T")
 _IMMUTABLE = frozenset({type(None), bool, int, float, str, bytes})
 
 encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
-_decode = json.JSONDecoder().decode
+_decode = json.JSONDecoder().raw_decode
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,7 +97,8 @@ class _Adapter:
             if not callable(getattr(state, method, None)):
                 raise TypeError(f"the state needs a method {method}; see help(decury.StateMachine)")
         self._state = state
-        self._takes_stamps = callable(getattr(state, "before_apply", None))
+        before_apply = getattr(state, "before_apply", None)
+        self._before_apply = before_apply if callable(before_apply) else None
 
     def _call(self, method: str, *arguments: object) -> object:
         _lifetime.in_state.add(thread := threading.get_ident())
@@ -107,13 +108,17 @@ class _Adapter:
             _lifetime.in_state.discard(thread)
 
     def apply(self, command: str, index: int, time: float) -> object:
+        # This is `_call`, whose own cost would exceed that of most commands.
+        _lifetime.in_state.add(thread := threading.get_ident())
         try:
-            if self._takes_stamps:
-                self._call("before_apply", index, time)
-            return self._call("apply", _decode(command))
+            if self._before_apply:
+                self._before_apply(index, time)
+            return self._state.apply(_decode(command)[0])
         except Exception:
             logging.getLogger("decury").exception("apply has failed")
             raise
+        finally:
+            _lifetime.in_state.discard(thread)
 
     def copy_result(self, result: object) -> object:
         return _copy(result, "the command has taken effect, but its result")
