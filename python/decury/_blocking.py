@@ -4,11 +4,11 @@ import contextlib
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, to_bytes
+from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, origin_of, to_bytes
 from ._lifetime import HURRIED
 from ._replica import BaseReplica, S, StateComparison, encode, unsigned
 from .errors import Closed, Timeout
-from .events import Event, GivenUp
+from .events import Event, GivenUp, Request
 
 if TYPE_CHECKING:
     from typing_extensions import Self
@@ -20,7 +20,7 @@ class Group(BaseGroup):
     """This node's membership in one group. Iterate over it for its events, until it is shut down.
 
     Every member must read its events, also one that only sends: the slowest reader sets the group's pace. All threads
-    may use it. A call that outlasts its `timeout`, in seconds, raises `Timeout` and has no effect.
+    may use it. A call that outlasts its `timeout`, in seconds, raises `Timeout`. Except for `ask`, it has no effect.
     """
 
     def send(self, message: Payload, timeout: float | None = None) -> str:
@@ -38,6 +38,26 @@ class Group(BaseGroup):
     def send_to(self, member: str, message: Payload, timeout: float | None = None) -> None:
         """Sends a message to one member of the current view, which gets it as `Direct`."""
         self._group.send_to(member, to_bytes(message)).wait(timeout)
+
+    def ask(self, member: str, data: Payload, timeout: float | None = 10) -> bytes:
+        """Sends a request to one member of the current view, which gets it as `Request`. Returns its answer.
+
+        It raises `NoSuchMember` with the first view without that member, and `Timeout` after `timeout` seconds. The
+        member may have read the request then, which is never repeated. Two members who ask each other from their
+        loops over the events read nothing meanwhile, and wait until the timeout. So ask from another thread.
+        """
+        return self._group.ask(member, to_bytes(data)).wait(timeout)
+
+    def ask_all(self, data: Payload, timeout: float | None = 10) -> dict[str, bytes | None]:
+        """Asks each other member like `ask`, and returns their answers by name.
+
+        It returns when all have answered or are gone, or after `timeout` seconds. Members without an answer have None.
+        """
+        return self._group.ask_all(to_bytes(data), timeout).wait(None)
+
+    def answer(self, request: Request, data: Payload, timeout: float | None = None) -> None:
+        """Answers a request. Only the first answer counts, and only if its sender still waits."""
+        self._group.answer(origin_of(request), to_bytes(data)).wait(timeout)
 
     def flush(self, timeout: float | None = None) -> None:
         """Waits until all members that remain hold the messages sent so far."""

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import Generic, TypeAlias, TypeVar
 
 from . import _lifetime, _native, _news
-from .events import GivenUp, Order
+from .events import GivenUp, Order, Request
 from .figures import PeerLink, Stats, Traffic
 
 Payload: TypeAlias = bytes | bytearray | memoryview | str
@@ -22,6 +22,12 @@ def all_to_bytes(messages: Sequence[Payload]) -> list[bytes]:
     if isinstance(messages, str | bytes | bytearray | memoryview):
         raise TypeError("send_all takes a list of messages; use send for one")
     return [to_bytes(message) for message in messages]
+
+
+def origin_of(request: Request) -> _native.Origin:
+    if not isinstance(request, Request) or not isinstance(request._origin, _native.Origin):
+        raise TypeError("answer takes a Request from the group's events; use send_to for other messages")
+    return request._origin
 
 
 def _texts(argument: str, texts: Sequence[str], example: str) -> list[str]:

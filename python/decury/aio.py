@@ -1,4 +1,7 @@
-"""The same calls for asyncio. A group's call that is cancelled, as by `asyncio.timeout`, has no effect."""
+"""The same calls for asyncio. A group's call that is cancelled, as by `asyncio.timeout`, has no effect.
+
+Only a request may have been sent by then.
+"""
 
 import asyncio
 import contextlib
@@ -6,12 +9,12 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from . import _native
-from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, to_bytes
+from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, origin_of, to_bytes
 from ._lifetime import HURRIED
 from ._replica import BaseReplica, S, StateComparison, encode, unsigned
 from ._tasks import finish, try_at_once
-from .errors import Closed, Stuck
-from .events import Event, GivenUp
+from .errors import Closed, InvalidArgument, Stuck, Timeout
+from .events import Event, GivenUp, Request
 
 if TYPE_CHECKING:
     from typing_extensions import Self
@@ -79,6 +82,31 @@ class Group(BaseGroup):
     async def send_to(self, member: str, message: Payload) -> None:
         """Sends a message to one member of the current view, which gets it as `Direct`."""
         await self._in_turn(self._group.send_to(member, to_bytes(message)), is_direct=True)
+
+    async def ask(self, member: str, data: Payload, timeout: float | None = 10) -> bytes:
+        """Sends a request to one member of the current view, which gets it as `Request`. Returns its answer.
+
+        It raises `NoSuchMember` with the first view without that member, and `Timeout` after `timeout` seconds. The
+        member may have read the request then, which is never repeated. Two members who ask each other from their
+        loops over the events read nothing meanwhile, and wait until the timeout. So ask from another task.
+        """
+        if timeout is not None and not timeout >= 0:
+            raise InvalidArgument(f"a time is a number of seconds from 0 on, not {timeout}")
+        try:
+            return await asyncio.wait_for(finish(self._group.ask(member, to_bytes(data))), timeout)
+        except asyncio.TimeoutError:
+            raise Timeout(f"{member} has not answered within {timeout} s") from None
+
+    async def ask_all(self, data: Payload, timeout: float | None = 10) -> dict[str, bytes | None]:
+        """Asks each other member like `ask`, and returns their answers by name.
+
+        It returns when all have answered or are gone, or after `timeout` seconds. Members without an answer have None.
+        """
+        return await finish(self._group.ask_all(to_bytes(data), timeout))
+
+    async def answer(self, request: Request, data: Payload) -> None:
+        """Answers a request. Only the first answer counts, and only if its sender still waits."""
+        await self._in_turn(self._group.answer(origin_of(request), to_bytes(data)), is_direct=True)
 
     async def flush(self) -> None:
         """Waits until all members that remain hold the messages sent so far."""

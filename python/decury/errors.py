@@ -1,4 +1,4 @@
-"""The exceptions of this package. A message whose call raises one is not sent."""
+"""The exceptions of this package. A message whose call raises one is not sent, but a request may have been."""
 
 
 class Error(Exception):
@@ -18,7 +18,7 @@ class Timeout(Error, TimeoutError):
 
 
 class NoSuchMember(Error, LookupError):
-    """The receiver is not in the current view."""
+    """The receiver is not in the current view, or is gone before it has answered a request."""
 
 
 class Stuck(Error):

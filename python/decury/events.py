@@ -1,6 +1,6 @@
 """The events of a group. Later versions may add kinds, so ignore those that you do not know."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Literal, TypeAlias
 
 Order: TypeAlias = Literal["fifo", "causal", "total", "safe"]
@@ -49,6 +49,17 @@ class History(_GroupMessage):
 @dataclass(frozen=True, slots=True)
 class Direct(_Content):
     """A message to this member alone. It has no place in the group's order."""
+
+
+@dataclass(frozen=True, slots=True)
+class Request(_Content):
+    """A message to this member alone, whose sender waits for `answer`. That may come later, from any thread or task."""
+
+    _origin: object = field(default=None, repr=False, compare=False, kw_only=True)
+
+
+def _request(sender: str, payload: bytes, origin: object) -> Request:
+    return Request(sender, payload, _origin=origin)
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,7 +117,7 @@ class Undelivered:
 
 @dataclass(frozen=True, slots=True)
 class HistoryGap:
-    """Some history is missing: it is no longer stored, or its holders are out of reach."""
+    """Some history is missing: it is older than what a new member gets, no longer stored, or out of reach."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -125,6 +136,7 @@ Event: TypeAlias = (
     Message
     | History
     | Direct
+    | Request
     | View
     | Transitional
     | Suspected

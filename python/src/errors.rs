@@ -31,7 +31,7 @@ pub(crate) fn of_node(error: Error) -> PyErr {
 pub(crate) fn of_group(error: GroupError) -> PyErr {
     let class = match error {
         GroupError::Size(_) => "InvalidArgument",
-        GroupError::NoSuchMember { .. } => "NoSuchMember",
+        GroupError::NoSuchMember { .. } | GroupError::Unanswered { .. } => "NoSuchMember",
         GroupError::Unread(_) | GroupError::Stuck { .. } => "Stuck",
         GroupError::Refused { .. } | GroupError::Removed { .. } => "Refused",
         GroupError::Left(_) | GroupError::Closed => "Closed",

@@ -1,6 +1,6 @@
 //! Turns the library's events into the classes of `decury.events`.
 
-use decury::{Cause, GivenUp, GroupEvent, Message, UserName};
+use decury::{Cause, GivenUp, GroupEvent, Message, Request, UserName};
 use pyo3::call::PyCallArgs;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
@@ -68,12 +68,22 @@ fn message(
     Ok(draft.unbind())
 }
 
+/// The part of a `decury.Request` that addresses its answer.
+#[pyclass(frozen, module = "decury._native")]
+pub(crate) struct Origin(pub(crate) Request);
+
+fn request(py: Python<'_>, request: Request) -> PyResult<Py<PyAny>> {
+    let (sender, payload) = (request.from, PyBytes::new(py, &request.payload));
+    create(py, "_request", (sender.as_str(), payload, Origin(request)))
+}
+
 /// Converts an event, unless the package has no class for it.
 pub(crate) fn convert(py: Python<'_>, event: GroupEvent) -> Option<PyResult<Py<PyAny>>> {
     Some(match event {
         GroupEvent::Message(it) => message(py, &it, |classes| &classes.live),
         GroupEvent::History(it) => message(py, &it, |classes| &classes.history),
         GroupEvent::Direct(it) => create(py, "Direct", (it.from.as_str(), PyBytes::new(py, &it.payload))),
+        GroupEvent::Request(it) => request(py, it),
         GroupEvent::View(view) => self::view(py, &view),
         GroupEvent::HistoryGap => create(py, "HistoryGap", ()),
         GroupEvent::Transitional(members) => {

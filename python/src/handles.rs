@@ -1,7 +1,9 @@
 //! The library's `Node` and `Group`. Each method that may wait returns a [`Call`].
 
+use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 use std::task::Poll;
+use std::time::Duration;
 
 use decury::base::limits::HISTORY_MAX;
 use decury::{GroupKey, GroupOptions, Order, TrySendError, UserName, UserSecret};
@@ -198,6 +200,24 @@ impl Group {
         Ok(Call::new(
             async move { group.send_to(member, message).await.map(|()| None::<bool>).map_err(of_group) },
         ))
+    }
+
+    fn ask(&self, member: &str, data: PyBackedBytes) -> PyResult<Call> {
+        let (group, member): (_, UserName) = (self.0.clone(), member.parse().map_err(invalid)?);
+        Ok(Call::new(async move { group.ask(member, data).await.map(Vec::from).map_err(of_group) }))
+    }
+
+    fn ask_all(&self, data: PyBackedBytes, timeout: Option<f64>) -> PyResult<Call> {
+        let (group, time) = (self.0.clone(), timeout.map_or(Ok(Duration::MAX), duration)?);
+        Ok(Call::new(async move {
+            let answers = group.ask_all(data, time).await.map_err(of_group)?.into_iter();
+            Ok(BTreeMap::from_iter(answers.map(|(name, answer)| (name.to_string(), answer.map(Vec::from)))))
+        }))
+    }
+
+    fn answer(&self, origin: &events::Origin, data: PyBackedBytes) -> Call {
+        let (group, request) = (self.0.clone(), origin.0.clone());
+        Call::new(async move { group.answer(&request, data).await.map(|()| None::<bool>).map_err(of_group) })
     }
 
     fn flush(&self) -> Call {

@@ -35,6 +35,7 @@ fn _native(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add_class::<call::Call>()?;
     module.add_class::<bell::Bell>()?;
     module.add_class::<bell::Waker>()?;
+    module.add_class::<events::Origin>()?;
     module.add_class::<handles::Node>()?;
     module.add_class::<handles::Group>()?;
     module.add_class::<replica::Replica>()?;

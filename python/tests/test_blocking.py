@@ -40,6 +40,16 @@ def test_sides_merge_and_get_each_others_history(start):
     assert until(groups[1], decury.History).payload == b"alone"
 
 
+def test_a_newcomer_learns_that_older_messages_are_missing(start):
+    ann = start("ann")
+    at_ann = ann.open("lobby")
+    at_ann.send_all([str(number) for number in range(150)])
+    until(at_ann, decury.Message, lambda it: it.text == "149")
+    at_bob = start("bob", ann).open("lobby", never_found=True)
+    until(at_bob, decury.HistoryGap)
+    assert [int(until(at_bob, decury.History).text) for _ in range(100)] == list(range(50, 150))
+
+
 def test_other_threads_run_while_one_waits_and_closing_ends_its_loop(start):
     node = start("ann")
     group, events = node.open("lobby"), queue.Queue()
@@ -89,6 +99,9 @@ def test_a_full_queue_gives_none_and_timeouts_and_its_messages_come_back(start):
         (lambda node, group: group.send(5), TypeError, "bytes or str"),
         (lambda node, group: group.send_all("text"), TypeError, "list of messages"),
         (lambda node, group: group.send_to("bob", b"x"), decury.NoSuchMember, "wait for a view"),
+        (lambda node, group: group.ask("bob", b"x"), decury.NoSuchMember, "wait for a view"),
+        (lambda node, group: group.ask_all(b""), ValueError, "1 to 65536"),
+        (lambda node, group: group.answer(decury.Direct("bob", b"x"), b"x"), TypeError, "use send_to"),
         (lambda node, group: group.next(timeout=float("nan")), ValueError, "seconds"),
         (lambda node, group: group.send(b"x", timeout=-1), ValueError, "seconds"),
         (lambda node, group: decury.chat.reply("7", "x"), ValueError, "id"),

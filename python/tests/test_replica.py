@@ -223,7 +223,7 @@ def test_a_peek_that_gives_up_leaves_no_thread(start):
 
 def test_the_map_of_the_readme_is_short_and_outlasts_a_kill(tmp_path):
     readme = Path(__file__).parents[1].joinpath("README.md").read_text()
-    example = re.findall("```python\n(.*?)```", readme, re.DOTALL)[2]
+    example = re.findall("```python\n(.*?)```", readme, re.DOTALL)[-1]
     assert len(example.splitlines()) < 25
     for line, answer in [("a=1\n", "ok\n"), ("a\n", "1\n")]:
         alone = example.replace(', "bob", "cid"', "")
