@@ -6,6 +6,7 @@ import os
 import sys
 import threading
 import weakref
+from collections.abc import Callable
 from typing import TypeVar
 
 from . import _native, _news
@@ -23,6 +24,8 @@ class _Bell:
 
     def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
         self.waiting: dict[int, asyncio.Future[None]] = {}
+        self.batch: list[Callable[[], None]] = []
+        """Each of these begins a call of `finish_in_batch`."""
         try:
             self.native = _native.Bell(None)
             loop.add_reader(self.native.fileno(), self._wake)
@@ -32,6 +35,11 @@ class _Bell:
             self.native = _native.Bell(number)
             _news.listeners[number] = lambda: (alive := weak_loop()) and alive.call_soon_threadsafe(self._wake)
             weakref.finalize(loop, _news.listeners.pop, number).atexit = False
+
+    def begin_batch(self) -> None:
+        batch, self.batch = self.batch, []
+        for begin in batch:
+            begin()
 
     def _wake(self) -> None:
         for number in self.native.take():
@@ -88,6 +96,9 @@ async def finish(call: "_native.Call[_T]") -> _T:
     try:
         loop = asyncio.get_running_loop()
         caller = _caller(loop)
+        # A read must not overtake the commands of other tasks.
+        if caller.bell.batch:
+            caller.bell.begin_batch()
         if caller.calls >= _YIELD_EVERY:
             await asyncio.sleep(0)
             caller.calls = 0
@@ -103,6 +114,43 @@ async def finish(call: "_native.Call[_T]") -> _T:
         call.cancel()
         raise
     return result[0]
+
+
+async def finish_in_batch(create: "Callable[..., _native.Call[_T]]", *arguments: object) -> _T:
+    """Like `finish`, but creates the call in the loop's next turn, together with those of the other tasks.
+
+    Commands that trickle in wake the node one by one, and become many small entries, each of which syncs the disks.
+    """
+    loop = asyncio.get_running_loop()
+    caller, woken = _caller(loop), loop.create_future()
+    call, result = None, None
+
+    def begin() -> None:
+        nonlocal call, result
+        if woken.cancelled():
+            return
+        try:
+            call = create(*arguments)
+            result = call.poll(caller.waker)
+        except Exception as error:  # noqa: BLE001
+            woken.set_exception(error)
+            return
+        if result:
+            woken.set_result(None)
+        else:
+            caller.bell.waiting[caller.number] = woken
+
+    if not caller.bell.batch:
+        loop.call_soon(caller.bell.begin_batch)
+    caller.bell.batch.append(begin)
+    try:
+        await woken
+    finally:
+        caller.bell.waiting.pop(caller.number, None)
+    assert call is not None
+    result = result or call.poll(caller.waker)
+    # The task may have been woken for an earlier call.
+    return result[0] if result else await finish(call)
 
 
 if sys.platform != "win32":

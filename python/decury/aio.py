@@ -12,7 +12,7 @@ from . import _native
 from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, origin_of, to_bytes
 from ._lifetime import HURRIED
 from ._replica import BaseReplica, S, StateComparison, encode, unsigned
-from ._tasks import finish, try_at_once
+from ._tasks import finish, finish_in_batch, try_at_once
 from .errors import Closed, InvalidArgument, Stuck, Timeout
 from .events import Event, GivenUp, Request
 
@@ -160,7 +160,7 @@ class Replica(BaseReplica[S]):
 
     async def submit(self, command: object) -> Any:
         """Applies a command at all members, and returns its result. It is anything with up to 64,997 bytes of JSON."""
-        return await finish(self._replica.submit(encode(command)))
+        return await finish_in_batch(self._replica.submit, encode(command))
 
     async def submit_once(self, caller: str, number: int, command: object) -> tuple[bool, Any]:
         """Submits a command that can be repeated after any error, also at another member. Returns True and its result.
@@ -169,11 +169,11 @@ class Replica(BaseReplica[S]):
         With `keep_results`, the caller's last number gets its first result instead of None, after a trip through JSON.
         A caller is remembered for five minutes, and while it is among the latest 65,536.
         """
-        return await finish(self._replica.submit_once(caller, unsigned("number", number), encode(command)))
+        return await finish_in_batch(self._replica.submit_once, caller, unsigned("number", number), encode(command))
 
     async def submit_retrying(self, caller: str, number: int, command: object) -> tuple[bool, Any]:
         """Repeats `submit_once` until it has a result. It raises `Unknown` once a repeat would no longer be safe."""
-        return await finish(self._replica.submit_retrying(caller, unsigned("number", number), encode(command)))
+        return await finish_in_batch(self._replica.submit_retrying, caller, unsigned("number", number), encode(command))
 
     async def compare_states(self) -> StateComparison:
         """Has each member hash what `save` returns after the same command, and says which of them agree."""

@@ -76,6 +76,21 @@ def test_asyncio_keeps_the_order_and_runs_while_apply_hangs():
     asyncio.run(main())
 
 
+def test_a_command_that_fails_or_is_cancelled_leaves_the_others_of_its_batch_alone():
+    async def main():
+        async with decury.aio.Node("ann", bind="127.0.0.1:0") as node:
+            at_ann = decury.aio.Replica(node, "lines", Lines(), voters=["ann"], give_up_after=60)
+            calls = [at_ann.submit(line) for line in ("cancelled", "a", "x" * 70_000)]
+            tasks = [asyncio.create_task(call) for call in (*calls, at_ann.submit_once("job", 1, "b"))]
+            await asyncio.sleep(0)
+            tasks[0].cancel()
+            cancelled, first, too_long, second = await asyncio.gather(*tasks, return_exceptions=True)
+            assert (type(cancelled), type(too_long)) == (asyncio.CancelledError, decury.InvalidArgument)
+            assert (first, second, await at_ann.read(lines)) == (1, (True, 2), ["a", "b"])
+
+    asyncio.run(main())
+
+
 def test_asyncio_has_the_calls_for_repeats_and_voters():
     async def main():
         async with decury.aio.Node("ann", bind="127.0.0.1:0") as node:
