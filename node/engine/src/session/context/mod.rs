@@ -122,6 +122,8 @@ pub(crate) struct Core {
     pub(crate) has_optional_tracker: bool,
     /// Until when the first sign-in is worth waiting for.
     pub(crate) sign_in_due: Instant,
+    /// Whether the user has named peers and no tracker, and none runs on this computer.
+    pub(crate) has_only_peers: bool,
     sending_times: labels::SendingTimes,
     /// The last label with a name of each author whose key is unknown.
     waiting_labels: Recent<UserName, Stamp>,
@@ -208,6 +210,7 @@ impl Core {
             is_attended: !config.input_can_wait || config.lists_nearby || has_optional_tracker,
             has_optional_tracker,
             sign_in_due: now + SIGN_IN_WITHIN,
+            has_only_peers: false,
             intake: intake::Intake::new(restored),
             strangers: strangers::Strangers::new(config.name, restored),
             absences: absences::Absences::new(restored),

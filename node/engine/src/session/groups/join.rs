@@ -160,7 +160,8 @@ impl Groups {
         let is_wanted = |order: Order| intent.order.is_none_or(|wanted| wanted == order);
         let takes_any = !intent.is_misled && (due || intent.former_order().is_none());
         // A tracker may know further members, and those of a stored group may still come.
-        let is_fresh = core.config.trackers.is_empty() && !self.is_independent(core, group);
+        let has_only_peers = core.config.trackers.is_empty() || core.has_only_peers;
+        let is_fresh = has_only_peers && !self.is_independent(core, group);
         let is_early = !due && is_fresh && core.endpoint.founds_early(core.now);
         let found = core.find_group(group, intent.former_order());
         let found = found.filter(|found| takes_any || is_wanted(found.order));

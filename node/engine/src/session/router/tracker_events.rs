@@ -11,7 +11,7 @@ use decury_tracker::client::{
 use decury_tracker::protocol::messages::{Closing, TrackerContact, TrackerNotice};
 
 use crate::session::Session;
-use crate::session::context::{Answer, Asker, Part, SessionPhase};
+use crate::session::context::{Answer, Asker, Part, SessionPhase, TrackerChoice};
 use crate::session::groups::node_contact;
 use crate::session::queries::list_requests::own_members;
 
@@ -39,6 +39,7 @@ impl Session {
                 }
                 // The start has said so already, unless an invitation has brought the tracker since.
                 self.sign_in.report_absence(core);
+                self.go_on_with_peers(tracker);
             }
             TrackerClientEvent::WrongKey { tracker, expected, found } => {
                 self.sign_in.handle_wrong_key(core, tracker, expected, found);
@@ -64,6 +65,17 @@ impl Session {
                 self.handle_answer(Answer { number, question, result });
             }
             TrackerClientEvent::Notice(notice) => self.handle_tracker_notice(notice),
+        }
+    }
+
+    /// Ends the start's wait for the default tracker, if the user has named peers instead. It may still sign this node in later.
+    fn go_on_with_peers(&mut self, absent: SocketAddr) {
+        let config = &self.core.config;
+        let is_default = config.tracker_choice == TrackerChoice::Open && absent.ip().is_loopback();
+        if is_default && !config.peers.is_empty() && matches!(self.core.phase, SessionPhase::Starting { .. })
+        {
+            self.core.has_only_peers = true;
+            self.start(None);
         }
     }
 

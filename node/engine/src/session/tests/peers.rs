@@ -48,12 +48,24 @@ fn a_session_without_a_tracker_is_ready_at_once_and_founds_groups() {
 
 #[test]
 fn two_fresh_nodes_that_name_each_other_deliver_their_first_line_within_400_ms() {
+    first_line_is_quick(chain(&[]));
+}
+
+#[test]
+fn named_peers_do_not_wait_for_a_default_tracker_that_does_not_run() {
     let mut world = chain(&[]);
+    world.trackers = vec!["127.0.0.1:7400".parse().unwrap()];
+    world.tracker_choice = crate::session::TrackerChoice::Open;
+    first_line_is_quick(world);
+}
+
+fn first_line_is_quick(mut world: SessionWorld) {
     world.is_sealed = true;
     world.peers = vec![address(0), address(1)];
     let began = world.now;
     for name in ["ann", "bob"] {
         let node = world.add(name, true);
+        world.wait(node, |event| matches!(event, SessionEvent::Ready { .. }));
         world.type_line(node, "!j lobby");
     }
     together(&mut world, 0, 2);
