@@ -15,7 +15,7 @@ use decury_model::{Sentence, sentence};
 
 use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
 use crate::session::Session;
-use crate::session::context::Effect;
+use crate::session::context::{Effect, GroupState};
 use crate::session::files::Unanswered;
 use crate::session::people::Reply;
 use crate::session::queries::list_requests::UserSearch;
@@ -275,18 +275,16 @@ impl Session {
             };
             return self.respond(re, place.map(Chat::Group), Some(to), response);
         };
-        // The answer must not reach others than the message, so the message must be one of the group.
-        let lacking = place.filter(|group| {
-            self.core.groups.is_member(*group) && !self.core.endpoint.has_delivered(*group, id)
-        });
-        match (group, lacking) {
-            (None, _) if place.is_none() || lacking.is_some() => {
-                self.respond(re, None, Some(to), Response::Reply(text))
-            }
-            (_, Some(group)) => {
+        // The answer must not reach others than the message, so the message must be one of the group. Only a member knows that.
+        let is_member = place.and_then(|group| self.core.groups.get(group)).map(GroupState::is_member);
+        let is_delivered = place.is_some_and(|group| self.core.endpoint.has_delivered(group, id));
+        match (group, is_member) {
+            (None, Some(false)) => self.postpone(re, Command::Reply { group, to, text }),
+            (None, _) if !is_delivered => self.respond(re, None, Some(to), Response::Reply(text)),
+            (Some(group), Some(true)) if !is_delivered => {
                 self.core.error(re, ErrorCode::BadCommand, sentence!("there is no message {id} in {group}"))
             }
-            (_, None) => self.act_on(re, group, GroupAction::Send(group_codec::encode_reply(id, &text))),
+            _ => self.act_on(re, group, GroupAction::Send(group_codec::encode_reply(id, &text))),
         }
     }
 

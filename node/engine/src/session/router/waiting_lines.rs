@@ -235,8 +235,8 @@ pub(crate) enum WaitingLine {
     Task(GroupCommand),
     /// The line waits for room behind other private messages. One from a former run has its id already.
     Private { re: Option<u64>, to: UserName, id: Option<MessageId>, text: Bytes },
-    /// The line waits for the end of another group of that name, for earlier lines to be in the history, or for the
-    /// store to answer other requests.
+    /// The line waits for the end of another group of that name, for earlier lines to be in the history, for the
+    /// store to answer other requests, or for a join that shows where a reply belongs.
     Again(InputLine),
 }
 
@@ -250,7 +250,11 @@ impl WaitingLine {
     }
 
     fn is_message(&self) -> bool {
-        matches!(self, WaitingLine::Private { .. }) || self.group_message().is_some()
+        match self {
+            WaitingLine::Task(task) => matches!(task.action, GroupAction::Send(_)),
+            WaitingLine::Private { .. } => true,
+            WaitingLine::Again(line) => matches!(line.command, Command::Reply { .. }),
+        }
     }
 
     /// Returns the group and the payload, if the line is a message to a group.

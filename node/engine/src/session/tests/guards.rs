@@ -65,6 +65,23 @@ fn the_answer_to_a_private_question_is_not_posted_in_the_open_group() {
 }
 
 #[test]
+fn the_answer_to_a_private_question_stays_private_while_a_group_is_being_joined() {
+    let mut world = SessionWorld::sealed_with(&["ann", "bob"]);
+    world.join(ANN, "!j attic");
+    let SessionEvent::PrivateSent { id, .. } = world.answer(ANN, "!p bob what is the code?") else {
+        panic!()
+    };
+    world.pass(5 * SECOND);
+    world.type_line(BOB, "!j attic");
+    let command = Command::Reply { group: None, to: decury_model::MessageRef::Id(id), text: "4711".into() };
+    world.nodes[BOB].session.submit_aside(world.now, InputLine { re: Some(1_000), command });
+    assert_eq!(world.nodes[BOB].session.waiting.len(), 1);
+    world.pass(5 * SECOND);
+    assert_eq!(stored(&mut world, ANN, "#attic"), [""; 0]);
+    assert_eq!(stored(&mut world, ANN, "@bob"), ["what is the code?", "4711"]);
+}
+
+#[test]
 fn a_quote_and_an_excerpt_leave_out_only_the_mark_of_a_known_key() {
     let mut world = camp();
     let [ann, bob] = [ANN, BOB].map(|node| world.nodes[node].session.core.me.mark());
