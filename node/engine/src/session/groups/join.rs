@@ -154,13 +154,13 @@ impl Groups {
         }
         let due = self.founded_at.get(&group).is_none_or(|at| *at <= core.now);
         let is_independent = self.is_independent(core, group) && core.now >= core.sign_in_due;
-        let may_found = core.config.trackers.is_empty() || core.endpoint.has_peers() || is_independent;
+        let has_only_peers = core.config.trackers.is_empty() || core.has_only_peers;
+        let may_found = has_only_peers || core.endpoint.has_peers() || is_independent;
         // A node that was misled once trusts the user's choice more than its peers. One that returns gives the members time
         // to appear, before it takes another group of the same name for its own.
         let is_wanted = |order: Order| intent.order.is_none_or(|wanted| wanted == order);
         let takes_any = !intent.is_misled && (due || intent.former_order().is_none());
         // A tracker may know further members, and those of a stored group may still come.
-        let has_only_peers = core.config.trackers.is_empty() || core.has_only_peers;
         let is_fresh = has_only_peers && !self.is_independent(core, group);
         let is_early = !due && is_fresh && core.endpoint.founds_early(core.now);
         let found = core.find_group(group, intent.former_order());

@@ -51,12 +51,31 @@ fn two_fresh_nodes_that_name_each_other_deliver_their_first_line_within_400_ms()
     first_line_is_quick(chain(&[]));
 }
 
-#[test]
-fn named_peers_do_not_wait_for_a_default_tracker_that_does_not_run() {
+fn without_the_default_tracker() -> SessionWorld {
     let mut world = chain(&[]);
     world.trackers = vec!["127.0.0.1:7400".parse().unwrap()];
     world.tracker_choice = crate::session::TrackerChoice::Open;
-    first_line_is_quick(world);
+    world
+}
+
+#[test]
+fn named_peers_do_not_wait_for_a_default_tracker_that_does_not_run() {
+    first_line_is_quick(without_the_default_tracker());
+}
+
+#[test]
+fn a_named_peer_that_starts_late_gets_the_earlier_lines() {
+    let mut world = without_the_default_tracker();
+    world.is_sealed = true;
+    world.peers = vec![address(0), address(1)];
+    for name in ["ann", "bob"] {
+        let node = world.add(name, true);
+        world.wait(node, |event| matches!(event, SessionEvent::Ready { .. }));
+        world.join(node, "!j lobby");
+        world.type_line(node, name);
+        world.pass(12 * SECOND);
+    }
+    assert_eq!(super::stories::stored(&mut world, 1, "#lobby"), ["ann", "bob"]);
 }
 
 fn first_line_is_quick(mut world: SessionWorld) {
