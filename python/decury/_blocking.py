@@ -46,7 +46,10 @@ class Group(BaseGroup):
         member may have read the request then, which is never repeated. Two members who ask each other from their
         loops over the events read nothing meanwhile, and wait until the timeout. So ask from another thread.
         """
-        return self._group.ask(member, to_bytes(data)).wait(timeout)
+        try:
+            return self._group.ask(member, to_bytes(data)).wait(timeout)
+        except Timeout:
+            raise Timeout(f"{member} has not answered within {timeout} s") from None
 
     def ask_all(self, data: Payload, timeout: float | None = 10) -> dict[str, bytes | None]:
         """Asks each other member like `ask`, and returns their answers by name.
@@ -56,7 +59,7 @@ class Group(BaseGroup):
         return self._group.ask_all(to_bytes(data), timeout).wait(None)
 
     def answer(self, request: Request, data: Payload, timeout: float | None = None) -> None:
-        """Answers a request. Only the first answer counts, and only if its sender still waits."""
+        """Answers a request, with at least one byte. Only the first answer counts, and only if its sender still waits."""
         self._group.answer(origin_of(request), to_bytes(data)).wait(timeout)
 
     def flush(self, timeout: float | None = None) -> None:

@@ -105,7 +105,7 @@ class Group(BaseGroup):
         return await finish(self._group.ask_all(to_bytes(data), timeout))
 
     async def answer(self, request: Request, data: Payload) -> None:
-        """Answers a request. Only the first answer counts, and only if its sender still waits."""
+        """Answers a request, with at least one byte. Only the first answer counts, and only if its sender still waits."""
         await self._in_turn(self._group.answer(origin_of(request), to_bytes(data)), is_direct=True)
 
     async def flush(self) -> None:

@@ -35,7 +35,7 @@ def test_each_answer_reaches_its_own_request(start):
 def test_a_silent_member_times_out_and_one_that_leaves_fails_the_call(start):
     ann = start("ann")
     at_ann, at_bob, at_cid = lobby_of(ann, start("bob", ann), start("cid", ann))
-    with pytest.raises(decury.Timeout):
+    with pytest.raises(decury.Timeout, match="has not answered"):
         at_ann.ask("bob", "first", timeout=0.01)
     assert at_ann.ask_all("second", timeout=0.01) == {"bob": None, "cid": None}
     with ThreadPoolExecutor(2) as threads:

@@ -156,7 +156,8 @@ impl Chat {
             ["j", group, order] => self.join(parse_group(group)?, Some(order.parse()?)),
             ["w", group] => self.switch(parse_group(group)?),
             ["p", name, _, ..] => {
-                self.whisper(name, skip_word(skip_word(line))).inspect_err(|_| self.has_lost_lines = true)
+                let text = skip_word(skip_word(line.trim_start()).trim_start());
+                self.whisper(name, text).inspect_err(|_| self.has_lost_lines = true)
             }
             ["lm"] => self.list_members(),
             ["e"] => self.leave(self.current.ok_or(NO_GROUP)?),
@@ -327,9 +328,9 @@ fn parse_group(word: &str) -> Outcome<GroupName> {
     Ok(word.trim_start_matches('#').parse()?)
 }
 
-/// Returns what follows the first word.
+/// Returns what follows the first word and one space.
 fn skip_word(text: &str) -> &str {
-    text.split_once(char::is_whitespace).map_or("", |(_, rest)| rest.trim_start())
+    text.split_once(char::is_whitespace).map_or("", |(_, rest)| rest)
 }
 
 fn listed(names: impl Iterator<Item = UserName>) -> String {

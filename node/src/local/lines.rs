@@ -60,6 +60,10 @@ fn pass_on(socket: &Stream, room: &Sender<()>, refuse: impl Fn(String)) -> io::R
         if line.trim().is_empty() {
             continue;
         }
+        if line.contains('\0') {
+            refuse(format!("line {number}: it has a zero byte, so it was not sent"));
+            continue;
+        }
         if let Command::Refuse { text, .. } = input::as_text(&line, None) {
             refuse(format!("line {number}: {text}"));
             continue;

@@ -175,8 +175,8 @@ fn small_nodes_meet_at_the_tracker_and_talk_with_a_node() {
     bob.type_line("hi\u{1b}[2J\r");
     ann.hears("lobby", "bob", "hi\u{fffd}[2J");
     cid.until("#lobby bob: hi [2J");
-    bob.type_line("!p cid two  spaces");
-    cid.until("[private] bob: two  spaces");
+    bob.type_line("!p cid   two  spaces");
+    cid.until("[private] bob:   two  spaces");
     bob.type_line("  \tindented");
     ann.hears("lobby", "bob", "  \tindented");
     cid.until("#lobby bob:   \tindented");

@@ -104,6 +104,11 @@ fn each_line_of_a_pipe_is_posted_as_it_comes() {
     let texts = Vec::from_iter(bob.messages("lobby", 2).iter().map(|message| message["text"].clone()));
     assert_eq!(texts, ["  !q red", "after"]);
 
+    let mut binary = ann.begins(&["send", WAIT, "lobby", "--lines"]);
+    binary.types("a\0b");
+    binary.close_input();
+    assert!(one_line(binary.ended(), 1).contains("zero byte"));
+
     let mut private = ann.begins(&["send", WAIT, "@bob", "--lines"]);
     private.counts(1..=100);
     private.close_input();
