@@ -36,7 +36,7 @@ pub struct Opening {
     pub history: Option<usize>,
     /// Whether the node founds the group if no peer is in it. Otherwise it waits.
     pub may_found: bool,
-    /// Whether [`Endpoint::poll_group`] reports transitional events and the sides of each view.
+    /// Whether [`Endpoint::poll_group`] reports transitional events, the sides of each view, and a gap before the history.
     pub shows_partitions: bool,
 }
 
