@@ -1,6 +1,9 @@
 //! The intended differences from the release. Each counts only while the changelog has its upgrade step.
 
+use decury::MessageId;
+
 use super::comparison::{Outcome, difference};
+use super::stage::Step;
 
 const CHANGELOG: &str = include_str!("../../../../../../CHANGELOG.md");
 
@@ -11,8 +14,9 @@ struct Listed {
     applies: fn(&Case<'_>) -> bool,
 }
 
-/// The outcomes of a step, which differ.
+/// A step and its outcomes, which differ.
 pub(super) struct Case<'a> {
+    pub(super) step: &'a Step,
     pub(super) released: &'a Outcome,
     pub(super) today: &'a Outcome,
 }
@@ -40,7 +44,18 @@ const LISTED: &[Listed] = &[
             has_refusal && difference(&today, case.released).is_none()
         },
     },
+    Listed {
+        upgrade_step: "`!text` with a message's id in place of a name replies to that message.",
+        applies: |case| is_text_with_id(case.step) && has_code(case.released, "no_such_user"),
+    },
 ];
+
+fn is_text_with_id(step: &Step) -> bool {
+    let Step::Line(line) = step else { return false };
+    let arguments = line.strip_prefix("!text ").or(line.strip_prefix("/text ")).unwrap_or_default();
+    let (receiver, _) = arguments.split_once(" \"").unwrap_or_default();
+    receiver.ends_with("'s message}") || receiver.parse::<MessageId>().is_ok()
+}
 
 fn without_own_paths(outcome: &Outcome) -> Outcome {
     let mut outcome = outcome.clone();

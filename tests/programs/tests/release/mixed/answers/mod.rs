@@ -75,7 +75,7 @@ fn compare(steps: &[Step]) {
         for step in steps.by_ref().take(STEPS_PER_STAGE) {
             let [released, today] = in_parallel(stages.each_mut(), |stage| stage.take(step));
             if let Some(what) = difference(&today, &released) {
-                if !(Case { released: &released, today: &today }).is_listed() {
+                if !(Case { step, released: &released, today: &today }).is_listed() {
                     eprintln!("{step:?}:\n{what}\nafter {taken:?}\n");
                     faults += 1;
                 }
