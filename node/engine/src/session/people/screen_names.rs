@@ -11,6 +11,7 @@ use decury_model::people::screen_names::{is_hashed_login, is_word};
 use decury_model::{Argument, DisplayName, ScreenNames, Sentence, english, looks, sentence};
 
 use super::People;
+use super::strangers::Replacement;
 
 /// Of two people with one login name who look alike, the senior one keeps the plain name.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -57,7 +58,8 @@ impl People {
     pub(crate) fn screen_names(&self, mut others: BTreeMap<UserName, Option<String>>) -> ScreenNames {
         let (mut owners, mut retired) = (self.former_names(), self.retired_names());
         // Whoever has started afresh has retired no key himself. An admin's word is enough for a name.
-        for key in self.replaced_keys().filter(|key| *key != self.me && self.is_known(self.name, *key)) {
+        let is_mine = |key: &UserKey| self.replaced.get(key) == Some(&Replacement::By(self.me));
+        for key in self.replaced_keys().filter(is_mine) {
             let user = self.name_of(self.name, key);
             owners.entry(user).or_insert(self.name);
             retired.insert(user);
