@@ -49,7 +49,7 @@ pub use present::Present;
 pub use subscription::{Request, Scene, ScreenId, Update, Window};
 
 use crate::messages::rows::{Key, Position, SystemLine, Unread};
-use crate::records::files::{FileRecord, Shelf};
+use crate::records::files::FileRecord;
 use crate::records::journal_record::StoreTrouble;
 use crate::session::mentions::Me;
 use crate::session::row_query::{Row, RowAnswer, RowQuery, Rows};
@@ -225,7 +225,7 @@ impl Timeline {
 
     /// Lets the open conversations be read again, if the states of their offers may have changed.
     fn note_file(&mut self, record: &FileRecord) {
-        if let FileRecord::State(_) | FileRecord::CopyGone(_, Shelf::Kept) | FileRecord::Found(_) = record {
+        if record.can_change_offers() {
             self.is_stale = true;
             self.changed.extend(self.screens.values().filter_map(|screen| Some(screen.position?.chat)));
         }
