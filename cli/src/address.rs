@@ -25,9 +25,17 @@ pub fn split(text: &str) -> Result<(&str, Option<u16>), &'static str> {
     fn bare(host: &str) -> &str {
         host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host)
     }
-    let (host, port) = match text.rsplit_once(':').filter(|_| bare(text).parse::<IpAddr>().is_err()) {
-        _ if text.contains("://") => return Err("this is a URL"),
-        None if text.bytes().all(|byte| byte.is_ascii_digit()) => return Err("the host is missing"),
+    if text.contains("://") {
+        return Err("this is a URL");
+    }
+    if text.bytes().all(|byte| byte.is_ascii_digit()) {
+        return Err("the host is missing");
+    }
+    // The last group of an IPv6 address is no port.
+    if bare(text).parse::<IpAddr>().is_ok() {
+        return Ok((bare(text), None));
+    }
+    let (host, port) = match text.rsplit_once(':') {
         Some((host, port)) => (bare(host), Some(port.parse().map_err(|_| "a port is a number up to 65535")?)),
         None => (bare(text), None),
     };

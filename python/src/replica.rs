@@ -116,7 +116,10 @@ impl StateMachine for State {
     }
 
     fn save_output(&self, Output(_, result): &Output) -> Option<Vec<u8>> {
-        let result = result.as_ref().ok().filter(|_| self.keeps_results)?;
+        if !self.keeps_results {
+            return None;
+        }
+        let result = result.as_ref().ok()?;
         let saved = self.call(|state| state.call_method1("save_result", (result,))?.extract::<String>());
         saved.ok().map(String::into_bytes)
     }

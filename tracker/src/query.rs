@@ -31,7 +31,7 @@ const HEARTBEAT_EVERY: Duration = Duration::from_secs(1);
 /// Parts of a list of users: enough for all accounts and guests, and as many bans.
 const ROSTER_PAGES_MAX: usize = 2 * (NAMES_MAX + USERS_MAX) / ROSTER_PAGE_MAX;
 
-/// Parts of a list of groups. Each has at least eight.
+/// Parts of a list of groups. Each has at least eight, so a tracker with the most groups that it can have needs no more.
 const GROUP_PAGES_MAX: usize = ALL_GROUPS_MAX / 8;
 
 /// The reason why there is no answer.
@@ -195,8 +195,10 @@ impl Query {
             return Ok(Some(TrackerRequest::Roster { after: Some(after) }));
         }
         if let TrackerAnswer::OpenGroups { groups, more: true } = answer {
-            let last = groups.last().filter(|_| self.answers.len() < GROUP_PAGES_MAX);
-            let after = last.ok_or(QueryError::NoTracker)?.name;
+            if self.answers.len() >= GROUP_PAGES_MAX {
+                return Err(QueryError::NoTracker);
+            }
+            let after = groups.last().ok_or(QueryError::NoTracker)?.name;
             return Ok(Some(TrackerRequest::OpenGroups { after: Some(after) }));
         }
         let TrackerAnswer::Runs { runs, more } = answer else { return Ok(None) };

@@ -89,8 +89,11 @@ impl Group {
     fn note_together(&mut self, installed: &Installed, former: Option<ViewId>) {
         let before = std::mem::take(&mut self.together_since);
         for (member, &origin) in installed.view.members.iter().zip(&installed.origins) {
-            let since = before.get(&member.id).filter(|_| origin == former);
-            self.together_since.insert(member.id, since.copied().unwrap_or(installed.view.id));
+            let since = match before.get(&member.id) {
+                Some(&since) if origin == former => since,
+                _ => installed.view.id,
+            };
+            self.together_since.insert(member.id, since);
         }
     }
 

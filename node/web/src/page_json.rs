@@ -195,7 +195,9 @@ fn about_message(
         fields.extend(parts(&safe));
     }
     // The page asks whether to join. A continuation has a question of its own, and the node may have followed it already.
-    if let Some(line) = text.invitation().filter(|_| !is_follow_text(safe.as_bytes())) {
+    if let Some(line) = text.invitation()
+        && !is_follow_text(safe.as_bytes())
+    {
         let about =
             json!({ "name": line.screen_name().worded(&language), "code": line.invitation.to_string() });
         fields.insert("invitation".to_owned(), about);

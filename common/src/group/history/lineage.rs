@@ -11,7 +11,10 @@ const EARLIER_MAX: usize = 64;
 
 /// Puts these ids in front of a chunk's messages.
 pub(super) fn attach(chunk: &mut HistoryChunk, earlier: &[GroupId]) {
-    let Some(first) = chunk.said.first().filter(|_| !earlier.is_empty()) else { return };
+    if earlier.is_empty() {
+        return;
+    }
+    let Some(first) = chunk.said.first() else { return };
     let ids = HistoryMessage {
         id: MessageId { sender: first.id.sender, count: 0 },
         from: first.from,
