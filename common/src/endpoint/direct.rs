@@ -1,11 +1,11 @@
 //! Messages to single members of a group. They travel in the private conversation of two nodes, behind a tag.
 //!
-//! | bytes | in a message | in a request or an answer |
+//! | bytes | in a message | in the other kinds |
 //! |---|---|---|
 //! | 4 | [`MAGIC`] | the same |
 //! | 8 | the group's id | the same |
 //! | 16 | the proof that the sender has the group's key, or zeros in an open group | its first 12 bytes, with the kind mixed into the first one |
-//! | 8 | | the request's number |
+//! | 8 | | the number of the request or the text |
 //!
 //! A node that knows only messages takes the other kinds for a wrong proof, and drops them.
 
@@ -30,6 +30,7 @@ const SHORT_TAG: usize = PROOF_AT + 12;
 /// The marks of the kinds in the proof.
 const REQUEST: u8 = 1;
 const ANSWER: u8 = 2;
+const TEXT: u8 = 3;
 
 const _: () = assert!(TAG + MESSAGE_MAX <= PAYLOAD_MAX);
 const _: () = assert!(SHORT_TAG + size_of::<RequestNumber>() + MESSAGE_MAX <= PAYLOAD_MAX);
@@ -47,6 +48,8 @@ pub enum DirectKind {
     Request(RequestNumber),
     /// It answers the request with this number.
     Answer(RequestNumber),
+    /// It is a person's text. Her node sends it again, with the same number, until it is confirmed.
+    Text(u64),
 }
 
 /// The tag of one node's direct messages in one group.
@@ -65,7 +68,10 @@ impl Tag {
 
     /// Returns the group that a private message claims to belong to.
     pub fn group_of(payload: &[u8]) -> Option<GroupId> {
-        let (id, _) = payload.strip_prefix(&MAGIC).filter(|_| payload.len() > TAG)?.split_first_chunk()?;
+        if payload.len() <= TAG {
+            return None;
+        }
+        let (id, _) = payload.strip_prefix(&MAGIC)?.split_first_chunk()?;
         Some(GroupId(u64::from_le_bytes(*id)))
     }
 
@@ -76,27 +82,35 @@ impl Tag {
 
     /// Returns the private message with this content.
     pub fn encode(&self, kind: DirectKind, content: &[u8]) -> Bytes {
-        let (mark, RequestNumber(number)) = match kind {
+        let (mark, number) = match kind {
             DirectKind::Message => return [&self.0, content].concat().into(),
-            DirectKind::Request(number) => (REQUEST, number),
-            DirectKind::Answer(number) => (ANSWER, number),
+            DirectKind::Request(RequestNumber(number)) => (REQUEST, number),
+            DirectKind::Answer(RequestNumber(number)) => (ANSWER, number),
+            DirectKind::Text(number) => (TEXT, number),
         };
         [&self.marked(mark)[..], &number.to_le_bytes(), content].concat().into()
     }
 
     /// Returns the kind and the content of a private message, if it has this tag and a content of a valid size.
     pub fn decode(&self, payload: &Bytes) -> Option<(DirectKind, Bytes)> {
-        let numbered = |mark, kind: fn(RequestNumber) -> DirectKind| {
-            let (number, content) = payload.strip_prefix(&self.marked(mark))?.split_first_chunk()?;
-            Some((kind(RequestNumber(u64::from_le_bytes(*number))), content))
-        };
         let (kind, content) = match payload.strip_prefix(&self.0) {
             Some(content) => (DirectKind::Message, content),
-            None => {
-                numbered(REQUEST, DirectKind::Request).or_else(|| numbered(ANSWER, DirectKind::Answer))?
-            }
+            None => self.decode_numbered(payload)?,
         };
         (1..=MESSAGE_MAX).contains(&content.len()).then(|| (kind, payload.slice_ref(content)))
+    }
+
+    fn decode_numbered<'a>(&self, payload: &'a [u8]) -> Option<(DirectKind, &'a [u8])> {
+        let mark = payload.get(PROOF_AT)? ^ self.0[PROOF_AT];
+        let (number, content) = payload.strip_prefix(&self.marked(mark))?.split_first_chunk()?;
+        let number = u64::from_le_bytes(*number);
+        let kind = match mark {
+            REQUEST => DirectKind::Request(RequestNumber(number)),
+            ANSWER => DirectKind::Answer(RequestNumber(number)),
+            TEXT => DirectKind::Text(number),
+            _ => return None,
+        };
+        Some((kind, content))
     }
 
     fn marked(&self, mark: u8) -> [u8; SHORT_TAG] {
@@ -116,11 +130,18 @@ impl Endpoint {
         Some(Tag::new(group.id(), group.key(), self.me))
     }
 
-    /// Returns the content of a [`DirectKind::Message`], if its tag is right for one of this node's groups.
-    pub(crate) fn untagged(&self, from: Incarnation, payload: &Bytes) -> Option<Bytes> {
+    /// Decodes a private message, if its tag is right for one of this node's groups.
+    pub(super) fn decode_direct(&self, from: Incarnation, payload: &Bytes) -> Option<(DirectKind, Bytes)> {
         let group = self.groups.get(&Tag::group_of(payload)?)?;
-        let (kind, content) = Tag::new(group.id(), group.key(), from).decode(payload)?;
-        (kind == DirectKind::Message).then_some(content)
+        Tag::new(group.id(), group.key(), from).decode(payload)
+    }
+
+    /// Returns the content of such a message, unless that is a request or an answer.
+    pub(crate) fn untagged(&self, from: Incarnation, payload: &Bytes) -> Option<Bytes> {
+        match self.decode_direct(from, payload)? {
+            (DirectKind::Message | DirectKind::Text(_), content) => Some(content),
+            (DirectKind::Request(_) | DirectKind::Answer(_), _) => None,
+        }
     }
 
     /// Sends a tagged message to another member of a group's current view, like [`Endpoint::send_private`].
@@ -154,9 +175,14 @@ mod tests {
     use super::*;
     use crate::base::rng::Rng;
 
-    fn kinds(number: u64) -> [DirectKind; 3] {
-        let number = RequestNumber(number);
-        [DirectKind::Message, DirectKind::Request(number), DirectKind::Answer(number)]
+    fn kinds(number: u64) -> [DirectKind; 4] {
+        let request = RequestNumber(number);
+        [
+            DirectKind::Message,
+            DirectKind::Request(request),
+            DirectKind::Answer(request),
+            DirectKind::Text(number),
+        ]
     }
 
     #[test]
@@ -167,6 +193,7 @@ mod tests {
             [&group[..], &[0; 16], b"hi"].concat(),
             [&group[..], &[1], &[0; 11], &9_u64.to_le_bytes(), b"hi"].concat(),
             [&group[..], &[2], &[0; 11], &9_u64.to_le_bytes(), b"hi"].concat(),
+            [&group[..], &[3], &[0; 11], &9_u64.to_le_bytes(), b"hi"].concat(),
         ];
         assert_eq!(kinds(9).map(|kind| tag.encode(kind, b"hi")), expected);
     }

@@ -1,6 +1,6 @@
 //! The events of all groups and conversations, for the application.
 
-use super::{Delivery, Endpoint, Event};
+use super::{Delivery, Endpoint, Event, TextArrival};
 use crate::base::id::{GroupId, GroupName};
 use crate::group::Group;
 
@@ -54,13 +54,19 @@ impl Endpoint {
 
     /// Does what [`Endpoint::poll_private`] does, and takes the tag off a group's direct message.
     fn poll_untagged(&mut self) -> Option<Event> {
-        let mut event = self.poll_private()?;
-        if let Event::Private { id, payload, .. } = &mut event
-            && let Some(content) = self.untagged(id.sender.incarnation, payload)
-        {
-            *payload = content;
+        loop {
+            let event = self.poll_private()?;
+            let Event::Private { from, id, sent_at, payload } = event else { return Some(event) };
+            let node = id.sender.incarnation;
+            match self.note_text(from, node, &payload) {
+                TextArrival::Repeated => self.accept_private(self.now, id),
+                TextArrival::Astray => self.refuse_private(id),
+                TextArrival::New(_) | TextArrival::Other => {
+                    let payload = self.untagged(node, &payload).unwrap_or(payload);
+                    return Some(Event::Private { from, id, sent_at, payload });
+                }
+            }
         }
-        Some(event)
     }
 
     fn poll_group_event(&mut self) -> Option<Event> {

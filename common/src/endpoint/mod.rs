@@ -29,6 +29,7 @@ mod rest;
 mod schedule;
 mod secret;
 mod sender_check;
+mod texts;
 mod transmit;
 mod user_names;
 mod versions;
@@ -57,6 +58,7 @@ pub use links::{BadLink, PeerLink};
 pub use opening::{Listing, Opening, founding_delay};
 #[doc(hidden)]
 pub use requests::Requests;
+pub(crate) use texts::{TextArrival, TextId};
 pub use versions::ForeignDatagram;
 
 use crate::base::address::Addresses;
@@ -64,6 +66,7 @@ use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, User
 use crate::base::limits::{GROUPS_MAX, HISTORY_MAX, RECEIVE_BUFFER};
 use crate::base::member::NodeContact;
 use crate::base::payloads::Payloads;
+use crate::base::recent::Recent;
 use crate::base::rng::Rng;
 use crate::base::time::Instant;
 use crate::channel::Channel;
@@ -172,6 +175,8 @@ pub struct Endpoint {
     traffic: Traffic,
     /// The newest datagram that is not Decury's or has another version.
     foreign: Option<ForeignDatagram>,
+    /// The latest texts that people have written to this program.
+    texts: Recent<TextId, ()>,
 }
 
 impl Endpoint {
@@ -213,6 +218,7 @@ impl Endpoint {
             stats: Stats::default(),
             traffic: Traffic::default(),
             foreign: None,
+            texts: Recent::new(texts::TEXTS_MAX),
             config,
         }
     }

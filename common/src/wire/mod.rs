@@ -51,6 +51,8 @@ pub const CAPABILITIES: Capabilities = Capabilities::below(19).without(PEOPLE);
 ///
 /// No one requires it: the library promises that the members of a view have different names.
 pub(crate) const PEOPLE: Capabilities = Capabilities::numbered(11);
+/// The capability to read a person's numbered text, and to drop its repetitions. No one requires it.
+pub(crate) const NUMBERED_TEXTS: Capabilities = Capabilities::numbered(19);
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]

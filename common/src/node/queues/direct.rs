@@ -8,7 +8,7 @@ use super::inbox::Inbox;
 use super::waiters::Shared;
 use crate::base::id::{Incarnation, MemberId, MessageId, UserName};
 use crate::base::time::Instant;
-use crate::endpoint::{DirectKind, Endpoint, RequestNumber, ViewInfo, ViewMember};
+use crate::endpoint::{DirectKind, Endpoint, RequestNumber, TextArrival, ViewInfo, ViewMember};
 
 /// A message to one member, or an answer, in the outbox.
 #[derive(Clone, Debug)]
@@ -78,33 +78,63 @@ impl Unconfirmed {
 /// The place of a private message that has arrived: an inbox, and its number there.
 pub(super) type Place = (Shared<Inbox>, u64);
 
+#[derive(Debug)]
+struct Arrival {
+    count: u64,
+    /// Without a place, a tenant or a call has taken it, or it is dropped.
+    place: Option<Place>,
+    text: TextArrival,
+}
+
+impl Arrival {
+    fn is_taken(&self) -> bool {
+        let Some((inbox, number)) = &self.place else { return true };
+        match self.text {
+            TextArrival::Other => inbox.lock().has_taken(*number),
+            // Its confirmation gives a person her tick.
+            _ => inbox.lock().has_read(*number),
+        }
+    }
+
+    fn is_dropped_text(&self) -> bool {
+        let Some((inbox, number)) = &self.place else { return false };
+        self.text != TextArrival::Other && inbox.lock().has_dropped(*number)
+    }
+}
+
 /// Private messages that have arrived and are not confirmed, by conversation.
 ///
 /// A message is confirmed when it and all before it are read. So a slow reader slows the sender.
 #[derive(Debug, Default)]
-pub(super) struct Arrivals(BTreeMap<MemberId, VecDeque<(u64, Option<Place>)>>);
+pub(super) struct Arrivals(BTreeMap<MemberId, VecDeque<Arrival>>);
 
 impl Arrivals {
-    /// Notes a message. Without a place, a tenant or a call has taken it, or it is dropped.
-    pub(super) fn push(&mut self, id: MessageId, place: Option<Place>) {
-        self.0.entry(id.sender).or_default().push_back((id.count, place));
+    pub(super) fn push(&mut self, id: MessageId, place: Option<Place>, text: TextArrival) {
+        self.0.entry(id.sender).or_default().push_back(Arrival { count: id.count, place, text });
     }
 
-    /// Confirms the messages that are read. Returns whether there were any.
+    /// Confirms the messages that are read, and refuses people's texts that never will be. Returns whether there were any.
     pub(super) fn confirm(&mut self, now: Instant, endpoint: &mut Endpoint) -> bool {
-        let is_taken = |(inbox, number): &Place| inbox.lock().has_taken(*number);
-        let mut has_confirmed = false;
+        let mut has_news = false;
         self.0.retain(|&sender, waiting| {
-            let taken = waiting.iter().take_while(|(_, place)| place.as_ref().is_none_or(is_taken)).count();
-            let was_read = waiting.range(..taken).any(|(_, place)| place.is_some());
-            if let Some((count, _)) = waiting.drain(..taken).next_back() {
+            let taken = waiting.iter().take_while(|arrival| arrival.is_taken()).count();
+            let was_read = waiting.range(..taken).any(|arrival| arrival.place.is_some());
+            if let Some(Arrival { count, .. }) = waiting.drain(..taken).next_back() {
                 let accept =
                     if was_read { Endpoint::accept_private } else { Endpoint::accept_private_quietly };
                 accept(endpoint, now, MessageId { sender, count });
-                has_confirmed = true;
+                has_news = true;
+            }
+            let dropped = waiting.iter().take_while(|arrival| arrival.is_dropped_text()).count();
+            for Arrival { count, text, .. } in waiting.drain(..dropped) {
+                if let TextArrival::New(text) = text {
+                    endpoint.forget_text(text);
+                }
+                endpoint.refuse_private(MessageId { sender, count });
+                has_news = true;
             }
             !waiting.is_empty()
         });
-        has_confirmed
+        has_news
     }
 }

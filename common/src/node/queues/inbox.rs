@@ -163,9 +163,24 @@ impl Inbox {
         self.items.push_back(Item { content, bytes: EVENT_BYTES + payload, room });
     }
 
+    /// Returns the number of the last private message that was added.
+    pub(super) fn last_private(&self) -> u64 {
+        self.private.0
+    }
+
+    /// Whether the application has read a private message.
+    pub(super) fn has_read(&self, number: u64) -> bool {
+        number <= self.private.1
+    }
+
+    /// Whether it never will.
+    pub(super) fn has_dropped(&self, number: u64) -> bool {
+        !self.has_read(number) && self.end.is_some() && self.items.is_empty()
+    }
+
     /// Whether a private message no longer counts against its sender.
     pub(super) fn has_taken(&self, number: u64) -> bool {
-        number <= self.private.1 || self.end.is_some() || (self.is_yielding && !self.is_full())
+        self.has_read(number) || self.end.is_some() || (self.is_yielding && !self.is_full())
     }
 
     /// Wakes the readers if there is something for them.

@@ -27,7 +27,7 @@ use super::limits::CHECK_EVERY;
 use super::{Error, GivenUp, GroupError};
 use crate::base::id::{GroupName, Incarnation, MessageId, UserName};
 use crate::base::time::Instant;
-use crate::endpoint::{Endpoint, Event, Opening, Tag};
+use crate::endpoint::{Endpoint, Event, Opening, Tag, TextArrival};
 use crate::machine::{Machine as _, Wakeup};
 pub(super) use asking::{Answers, Asking};
 pub(super) use audience::Audience;
@@ -195,18 +195,23 @@ impl Queues {
         let group = Tag::group_of(&payload);
         let stay = self.stays.iter().find(|stay| Some(stay.id) == group && stay.audience.is_some());
         // Each conversation has a limit, but a peer can begin one after the other.
-        if stay.map_or(&self.inbox, |stay| &stay.inbox).lock().is_overfull() {
+        let inbox = stay.map_or(&self.inbox, |stay| &stay.inbox);
+        if inbox.lock().is_overfull() {
             return self.endpoint.refuse_private(id);
         }
-        let place = match stay {
-            Some(stay) => stay.handle_direct(now, &self.endpoint, from, id, &payload),
-            None => self.for_node(id.sender.incarnation, payload).map(|payload| {
+        let text = self.endpoint.note_text(from, id.sender.incarnation, &payload);
+        let place = match (text, stay) {
+            (TextArrival::Astray, _) => return self.endpoint.refuse_private(id),
+            // The first copy may still be unread.
+            (TextArrival::Repeated, _) => Some((inbox.clone(), inbox.lock().last_private())),
+            (_, Some(stay)) => stay.handle_direct(now, &self.endpoint, from, id, &payload),
+            (_, None) => self.for_node(id.sender.incarnation, payload).map(|payload| {
                 let size = payload.len();
                 let event = Event::Private { from, id, sent_at, payload };
                 (self.inbox.clone(), self.inbox.lock().push_private(Content::Node(event, None), size))
             }),
         };
-        self.arrivals.push(id, place);
+        self.arrivals.push(id, place, text);
     }
 
     /// Returns what the node's own reader gets of a private message that is for no handle.

@@ -257,7 +257,7 @@ impl Stay {
     ) -> Option<Place> {
         let size = payload.len();
         let event = match kind {
-            DirectKind::Message => GroupEvent::Direct(Direct { from, payload }),
+            DirectKind::Message | DirectKind::Text(_) => GroupEvent::Direct(Direct { from, payload }),
             DirectKind::Request(number) => GroupEvent::Request(Request { from, payload, node, number }),
             DirectKind::Answer(number) => {
                 self.outbox.lock().requests.handle_answer(node, number, payload);

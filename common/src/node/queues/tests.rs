@@ -81,11 +81,18 @@ impl Net {
     }
 
     fn step(&mut self) {
+        self.exchange(|_| true);
+    }
+
+    /// Lets a step of time pass, in which only some nodes collect their endpoint's events.
+    fn exchange(&mut self, collects: impl Fn(usize) -> bool) {
         self.now += STEP;
         assert!(self.now < Instant::ZERO + Duration::from_secs(200), "it does not end");
         for from in 0..self.nodes.len() {
             self.nodes[from].endpoint.handle_timeout(self.now);
-            self.nodes[from].collect(self.now);
+            if collects(from) {
+                self.nodes[from].collect(self.now);
+            }
             self.nodes[from].pass_on(self.now);
             self.nodes[from].woken.clear();
             while let Some(mut transmit) = self.nodes[from].endpoint.poll_transmit(self.now) {
@@ -337,6 +344,46 @@ fn a_program_without_handles_gets_a_direct_message_and_confirms_it_when_it_has_r
     while net.nodes[0].endpoint.has_unconfirmed() {
         net.step();
     }
+}
+
+#[test]
+fn a_persons_repeated_text_is_read_once_and_confirmed_only_then() {
+    let mut net = Net::start(2, Order::Causal, Some(0), true);
+    net.group_events(1);
+    write_text(&mut net, 1);
+    write_text(&mut net, 1);
+    (0..200).for_each(|_| net.step());
+    assert!(net.nodes[0].endpoint.has_unconfirmed());
+    assert_eq!(net.group_events(1), [GroupEvent::Direct(Direct { from: user(0), payload: "hello".into() })]);
+    write_text(&mut net, 1);
+    while net.nodes[0].endpoint.has_unconfirmed() {
+        net.step();
+    }
+    assert_eq!(net.group_events(1), []);
+}
+
+#[test]
+fn a_persons_text_that_a_program_has_not_read_when_it_closes_the_group_is_not_confirmed() {
+    let mut net = Net::start(2, Order::Causal, Some(0), true);
+    let id = write_text(&mut net, 1);
+    (0..200).for_each(|_| net.step());
+    net.nodes[1].stays[0].inbox.lock().abort(GroupError::Left(lobby()));
+    // A messenger reads its endpoint's private events itself.
+    let outcome = loop {
+        net.exchange(|node| node == 1);
+        if let Some(event) = net.nodes[0].endpoint.poll_private() {
+            break event;
+        }
+    };
+    assert_eq!(outcome, Event::Unconfirmed { to: user(1), ids: vec![id] });
+}
+
+/// Lets the first node, a messenger, send the second its text with this number.
+fn write_text(net: &mut Net, number: u64) -> MessageId {
+    let endpoint = &mut net.nodes[0].endpoint;
+    let to = endpoint.find(user(1)).unwrap();
+    let payload = endpoint.common_tag(to.incarnation).unwrap().encode(DirectKind::Text(number), b"hello");
+    endpoint.send_private(net.now, &to, payload).unwrap()
 }
 
 #[test]

@@ -1,11 +1,10 @@
 //! Private messages to programs of the library, which read them as direct messages of a common group.
 //!
-//! Such a message is plain text, and has no id. So a program cannot apply an edit or detect a repetition, and it reads no
-//! mailbox and no carrier's parcel. Its node confirms a message when the program has taken the event.
+//! A program sees plain text without an id, so it cannot apply an edit. It reads no mailbox and no carrier's parcel.
+//! Its node drops repetitions, and confirms a message when the program has taken the event.
 
 use bytes::Bytes;
 use decury::base::id::{Incarnation, MessageId, UserName};
-use decury::endpoint::DirectKind;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::{self, private_codec};
 use decury_model::{Chat, JournalRecord, Notice};
@@ -36,7 +35,9 @@ pub(super) fn passage(core: &Core, node: Incarnation, message: &PrivateMessage) 
         return if tag.is_some() { Passage::Unknown } else { for_messenger() };
     }
     match (plain_text(message), tag) {
-        (Some(text), Some(tag)) => Passage::Payload(tag.encode(DirectKind::Message, &text)),
+        (Some(text), Some(tag)) => {
+            Passage::Payload(tag.encode(core.endpoint.kind_of_text(node, message.id), &text))
+        }
         // The session's own message brings a group's next key. The program has missed that step, and will not return.
         (Some(_), None) if message.has_key() => Passage::Never,
         (Some(_), None) => Passage::NeedsGroup,

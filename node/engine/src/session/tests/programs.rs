@@ -6,7 +6,7 @@ use decury_model::Chat;
 use decury_model::messages::rows::Receipt;
 use decury_test_support::ScratchDir;
 
-use super::people::{ANN, camp, come_back, enter, stop};
+use super::people::{ANN, BOB, CID, camp, come_back, enter, stop};
 use super::stories::{has_notice, run, stored};
 use super::world::EPOCH;
 use super::*;
@@ -162,4 +162,21 @@ fn a_text_for_a_program_in_no_common_group_waits_until_there_is_one() {
     }
     assert_eq!(stored(&mut world, bot, "@ann"), ["later"]);
     assert_eq!(receipts(&world, id), [Receipt::Delivered]);
+}
+
+#[test]
+fn a_program_reads_a_text_once_although_its_confirmation_is_lost() {
+    let (mut world, bot) = camp_with_bot();
+    let first = sent(&mut world, "!p bot open the door");
+    world.pass(SECOND);
+    world.blocked.extend([ANN, BOB, CID].map(|other| (other, bot)));
+    assert_eq!(read(&mut world, bot), ["open the door"]);
+    world.pass(60 * SECOND);
+    assert_eq!(receipts(&world, first), [Receipt::Sent]);
+
+    let second = sent(&mut world, "!p bot open the door");
+    world.blocked.clear();
+    let later = Vec::from_iter((0..60).flat_map(|_| read(&mut world, bot)));
+    assert_eq!(later, ["open the door"], "only the second");
+    assert_eq!([first, second].map(|id| receipts(&world, id)), [[Receipt::Delivered]; 2]);
 }
