@@ -39,6 +39,11 @@ pub trait StreamMachine {
     /// Handles bytes from a connection. They may be split anywhere.
     fn handle_bytes(&mut self, now: Instant, stream: StreamId, bytes: &[u8]);
 
+    /// Whether the machine has room for more bytes of a connection. Otherwise the driver reads none, so that the peer waits.
+    fn takes_bytes(&self, _stream: StreamId) -> bool {
+        true
+    }
+
     /// Handles the end of a connection, or the failure to open it.
     fn handle_closed(&mut self, now: Instant, stream: StreamId);
 

@@ -118,6 +118,11 @@ impl Port {
         self.flags.has_ended.load(Ordering::Acquire)
     }
 
+    /// Whether the session gets another line. Its events must not pile up, or the pages would lose some.
+    pub(super) fn takes_line(&self) -> bool {
+        !self.lines.is_full() && self.news.len() < LINES
+    }
+
     /// Makes the session end.
     pub(super) fn end(&self) {
         self.flags.must_end.store(true, Ordering::Release);

@@ -74,8 +74,10 @@ impl FetchSocket {
     }
 
     /// Takes the messages of a request. Returns false if it is not the next one, since a browser may repeat a request by itself.
+    ///
+    /// It is also refused while the messages of the last one wait. The page then connects again, and repeats its lines.
     pub(super) fn take(&mut self, post: &Post, content: &[u8]) -> bool {
-        let is_next = post.number == self.posts;
+        let is_next = post.number == self.posts && self.arrived.is_empty();
         if is_next {
             self.posts += 1;
             self.arrived.extend(String::from_utf8_lossy(content).split('\n').map(str::to_owned));

@@ -30,7 +30,6 @@ use decury_model::base::line_number::LineNumber;
 use decury_model::records::files::CopyNews;
 use decury_model::timeline::{Request, ScreenId, Update};
 use decury_model::{InputLine, Language, ScreenNames, SessionEvent};
-use decury_tracker::protocol::allowance::Allowance;
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 use tungstenite::protocol::frame::coding::CloseCode;
 
@@ -63,8 +62,6 @@ const STALE_AFTER: Duration = Duration::from_secs(150);
 const PING: &str = "{}";
 /// Time for a request, and for the secret.
 const ADMIT_WITHIN: Duration = Duration::from_secs(5);
-/// The number of typed lines that may wait for the node.
-const LINES_MAX: usize = 1_024;
 /// The number of requests about files that may wait for the disk. A page waits for each answer.
 const FILE_TASKS_MAX: usize = CONNECTIONS_MAX / 2;
 /// An upload or export that rests for one whole such period is deleted.
@@ -136,7 +133,8 @@ struct Page {
     typed: u64,
     heard_at: Instant,
     is_pinged: bool,
-    allowance: Allowance,
+    /// Whether its next messages wait, because its session is behind.
+    is_paused: bool,
     /// Lines of JSON for the next message.
     unsent: Vec<u8>,
     uploads: PageUploads,
@@ -471,7 +469,14 @@ impl<S: Service> PageServer<S> {
             page.heard_at = now;
             page.is_pinged = false;
         }
-        while let Some(socket) = self.connections.get_mut(&stream).and_then(Connection::socket) {
+        while let Some(connection) = self.connections.get_mut(&stream) {
+            if let Connection::Page(page) = connection {
+                page.is_paused = self.seats.get(&page.seat).is_some_and(Seat::is_full);
+                if page.is_paused {
+                    return;
+                }
+            }
+            let Some(socket) = connection.socket() else { return };
             match socket.poll() {
                 Heard::Text(text) => self.handle_text(now, stream, &text),
                 Heard::Bytes(_) if self.service.is_some() => {
@@ -482,6 +487,11 @@ impl<S: Service> PageServer<S> {
                 Heard::End => self.forget(stream),
             }
         }
+    }
+
+    /// Returns the paused pages whose sessions have room again.
+    fn resumable(&self) -> Vec<StreamId> {
+        self.page_streams(|page| page.is_paused && !self.seats.get(&page.seat).is_some_and(Seat::is_full))
     }
 
     fn handle_text(&mut self, now: Instant, stream: StreamId, text: &str) {
@@ -500,12 +510,8 @@ impl<S: Service> PageServer<S> {
             _ => return self.handle_stranger(now, stream, text),
         };
         let envelope: Envelope = serde_json::from_str(text).unwrap_or_default();
-        // The node sets the pace of these.
-        let cost = u32::from(envelope.timeline != Some(Request::Next));
-        let has_room = |seat: &&mut Seat| seat.lines.len() < LINES_MAX && seat.requests.len() < LINES_MAX;
-        let seat = self.seats.get_mut(&page.seat).filter(has_room);
-        let Some(seat) = seat.filter(|_| page.allowance.take(now, cost)) else {
-            return self.close(stream, CloseCode::Policy, "too many lines at once");
+        let Some(seat) = self.seats.get_mut(&page.seat) else {
+            return self.close(stream, CloseCode::Again, "the session has ended");
         };
         if text == PING {
             return page.unsent.extend(page_json::line_of(&serde_json::json!({ "event": "pong" })));
@@ -538,7 +544,7 @@ impl<S: Service> PageServer<S> {
         };
         let own = self.file_tasks.iter().filter(|(its, _)| *its == stream).count();
         if own >= PAGES_MAX || self.file_tasks.len() >= FILE_TASKS_MAX {
-            return self.close(stream, CloseCode::Policy, "too many requests about files at once");
+            return self.close(stream, CloseCode::Again, "too many requests about files at once");
         }
         let task = match page.uploads.handle(message) {
             PageFileTask::Locate { number, task } => seat.locate(number, *task),
@@ -578,7 +584,7 @@ impl<S: Service> PageServer<S> {
                 heard_at: now,
                 is_pinged: false,
                 typed: 0,
-                allowance: Allowance::for_requests(now),
+                is_paused: false,
                 unsent: Vec::new(),
                 uploads: user.directories.uploads_of(self.pages),
             };
@@ -616,6 +622,10 @@ impl<S: Service> StreamMachine for PageServer<S> {
         self.read(now, stream);
     }
 
+    fn takes_bytes(&self, stream: StreamId) -> bool {
+        !matches!(self.connections.get(&stream), Some(Connection::Page(Page { is_paused: true, .. })))
+    }
+
     fn handle_closed(&mut self, _now: Instant, stream: StreamId) {
         self.remove(stream);
     }
@@ -626,6 +636,7 @@ impl<S: Service> StreamMachine for PageServer<S> {
         self.reception.expire_personal_codes(now);
         // A slow browser is no intruder: its page may connect again.
         self.close_where(CloseCode::Again, "the secret did not come in time", is_late);
+        self.resumable().into_iter().for_each(|stream| self.read(now, stream));
         self.test_silent_pages(now);
         if self.sweep_at <= now {
             self.sweep(now);
@@ -637,6 +648,9 @@ impl<S: Service> StreamMachine for PageServer<S> {
     }
 
     fn poll_stream_timeout(&self) -> Option<Wakeup> {
+        if !self.resumable().is_empty() {
+            return Some(Wakeup { at: Instant::ZERO, reason: "web: read the lines that have waited" });
+        }
         let deadline = |connection: &Connection| match connection {
             Connection::Page(page) => page.doubted_at(),
             other => other.until(),

@@ -124,7 +124,7 @@ impl PageThread {
         for (seat, port) in self.guests.ports().chain([(HOST, &self.host)]) {
             port.flags.notifies.store(server.notifies(seat, false), Ordering::Release);
             port.flags.notifies_here.store(server.notifies(seat, true), Ordering::Release);
-            while !port.lines.is_full()
+            while port.takes_line()
                 && let Some(line) = server.poll_line(seat)
             {
                 _ = port.lines.try_send(line);

@@ -130,6 +130,10 @@ impl<M: StreamMachine> StreamMachine for Secured<M> {
         }
     }
 
+    fn takes_bytes(&self, stream: StreamId) -> bool {
+        self.inner.takes_bytes(stream)
+    }
+
     fn handle_closed(&mut self, now: Instant, stream: StreamId) {
         self.connections.remove(&stream);
         self.inner.handle_closed(now, stream);

@@ -57,6 +57,8 @@ pub struct Streams {
     unwritten_max: usize,
     /// Slots with data to read, or with a connection attempt that may have finished.
     queue: VecDeque<usize>,
+    /// Slots with data for which the machine has had no room.
+    paused: BTreeSet<usize>,
     /// Slots with data to write whose socket may accept it.
     unflushed: BTreeSet<usize>,
     deadlines: BTreeSet<(Instant, usize)>,
@@ -80,6 +82,7 @@ impl Streams {
             accepted_max: ACCEPTED_MAX,
             unwritten_max: UNWRITTEN_MAX,
             queue: VecDeque::new(),
+            paused: BTreeSet::new(),
             unflushed: BTreeSet::new(),
             deadlines: BTreeSet::new(),
             actions_left: false,
@@ -200,8 +203,19 @@ impl Streams {
         for slot in std::mem::take(&mut self.unflushed) {
             self.flush(now, slot, machine);
         }
+        self.resume(machine);
         if self.has_more() {
             driver.stay_awake();
+        }
+    }
+
+    /// Lets the paused connections be read for which the machine has room again.
+    fn resume(&mut self, machine: &dyn StreamMachine) {
+        for slot in std::mem::take(&mut self.paused) {
+            match &self.slots[slot] {
+                Some(connection) if !machine.takes_bytes(connection.id) => _ = self.paused.insert(slot),
+                _ => self.enqueue(slot),
+            }
         }
     }
 
@@ -300,6 +314,10 @@ impl Streams {
         let Some(connection) = &mut self.slots[slot] else { return };
         for _ in 0..STREAM_READS_PER_TURN {
             if !connection.readable {
+                return;
+            }
+            if !machine.takes_bytes(connection.id) {
+                self.paused.insert(slot);
                 return;
             }
             match connection.read(&mut self.buffer) {

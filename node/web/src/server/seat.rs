@@ -24,6 +24,8 @@ use crate::snapshot::Snapshot;
 use crate::transfer::{Action, Resource, Transfer};
 use crate::{page_json, visitor_rules};
 
+/// The number of lines, and of requests, that may wait for the session.
+pub(super) const LINES_MAX: usize = 1_024;
 /// The part of a visitor's room that an export counts for.
 const EXPORT_BYTES: u64 = 16 << 20;
 
@@ -82,6 +84,11 @@ impl Seat {
             quota: Quota::default(),
             ledger: Ledger::new(unix_us),
         }
+    }
+
+    /// Whether the next message of a page must wait.
+    pub(super) fn is_full(&self) -> bool {
+        self.lines.len() >= LINES_MAX || self.requests.len() >= LINES_MAX
     }
 
     /// Returns the line that this user's pages get for an event, if they get one.

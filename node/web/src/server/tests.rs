@@ -19,6 +19,7 @@ use decury_model::{Chat, Command};
 use serde_json::Value;
 use tungstenite::protocol::Role;
 
+use super::seat::LINES_MAX;
 use super::*;
 use crate::page_files::PAGE_MESSAGE_MAX;
 use crate::request::REQUEST_MAX;
@@ -279,6 +280,27 @@ fn a_slow_browser_is_disconnected() {
 }
 
 #[test]
+fn a_burst_of_lines_waits_for_the_session_and_keeps_its_order() {
+    const COUNT: u64 = 3 * LINES_MAX as u64;
+    let mut test = TestServer::new();
+    let mut page = test.page();
+    (0..COUNT).for_each(|_| page.socket.send("!g".to_owned()));
+    test.receives(&mut page);
+    assert_eq!(test.server.seats[&seat::HOST].lines.len(), LINES_MAX);
+    assert!(!test.server.takes_bytes(page.stream) && test.server.poll_stream_timeout().is_none());
+
+    let mut numbers = Vec::new();
+    while let Some(line) = test.server.poll_line(seat::HOST) {
+        numbers.push(line.re);
+        if test.server.poll_stream_timeout().is_some() {
+            test.server.handle_stream_timeout(test.now);
+        }
+    }
+    assert!(numbers.len() as u64 == COUNT && numbers.is_sorted());
+    assert!(test.server.takes_bytes(page.stream));
+}
+
+#[test]
 fn requests_lines_pages_and_connections_are_limited() {
     let mut test = TestServer::new();
     let stream = test.connect();
@@ -289,13 +311,6 @@ fn requests_lines_pages_and_connections_are_limited() {
     let mut page = test.page();
     test.types(&mut page, &"x".repeat(PAGE_MESSAGE_MAX + 1));
     assert!(test.closes(&page).contains("the line is too long"));
-
-    let mut page = test.page();
-    while test.server.connections.contains_key(&page.stream) {
-        test.types(&mut page, "hello");
-    }
-    assert!(test.closes(&page).contains("too many lines at once"));
-    assert!(test.server.seats[&seat::HOST].lines.len() <= LINES_MAX);
 
     let pages: Vec<TestPage> = (0..PAGES_MAX).map(|_| test.page()).collect();
     let one_more = test.page();

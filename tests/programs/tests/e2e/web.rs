@@ -110,6 +110,19 @@ fn a_page_talks_beside_the_nodes_own_front_end() {
 }
 
 #[test]
+fn a_burst_of_lines_on_the_socket_waits_and_is_sent_whole() {
+    const COUNT: usize = 5_000;
+    let world = TestWorld::new();
+    let ann = world.node("ann", &["--no-tracker", "--join", "lobby", "--web", "127.0.0.1:0"]);
+    let mut page = SocketPage::open(&ann);
+    page.event(|event| event["event"] == "joined");
+    (1..=COUNT).for_each(|number| page.types(&format!("!p #lobby {number}")));
+    page.event(|event| event["event"] == "message" && event["text"] == COUNT.to_string().as_str());
+    let texts = messages(&page.events, "lobby").map(|message| message["text"].as_str().unwrap().parse());
+    assert!(texts.eq((1..=COUNT).map(Ok)));
+}
+
+#[test]
 fn a_page_that_does_not_read_never_slows_its_group() {
     const LONG: usize = 60_000;
     const COUNT: usize = 500;

@@ -120,7 +120,7 @@ fn a_subscription_belongs_to_one_page_and_ends_with_it() {
     for _ in 0..=LINES_MAX {
         test.types(&mut page, r#"{"timeline":"next"}"#);
     }
-    assert!(test.closes(&page).contains("too many lines"));
+    assert!(!test.server.takes_bytes(page.stream));
 }
 
 #[test]
