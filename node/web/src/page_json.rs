@@ -267,3 +267,29 @@ pub(super) fn line_of(event: &impl Serialize) -> Vec<u8> {
     line.push(b'\n');
     line
 }
+
+#[cfg(test)]
+mod tests {
+    use decury_model::groups::invitation_line::follow_text;
+    use decury_model::session::sample;
+
+    use super::*;
+
+    #[test]
+    fn the_page_offers_to_join_by_an_invitation_but_not_by_the_key_of_a_continued_group() {
+        const CODE: &str =
+            "decury:AP77777777777777AECWY33CMJ4QEAABADAAAAQB5A4QAAAHA4DQOBYHA4DQOBYHA4DQOBYHZ3MQ";
+        let offers = |text| {
+            let message = sample::message("ann", "");
+            about_message(
+                &Snapshot::default(),
+                message.id,
+                message.from,
+                &Text::plain(text),
+                Language::ENGLISH,
+            )
+            .contains_key("invitation")
+        };
+        assert_eq!([CODE.into(), follow_text(&CODE.parse().unwrap())].map(offers), [true, false]);
+    }
+}
