@@ -117,10 +117,6 @@ pub(super) fn message_in(chat: Chat, reply_to: Option<MessageRef>, text: bytes::
 }
 
 /// Refuses a text in which a later line is a command that chooses other readers.
-pub fn held_command(text: &str) -> Option<Command> {
-    held_lines(text.lines().skip(1))
-}
-
 fn held_lines<'a>(mut later: impl Iterator<Item = &'a str>) -> Option<Command> {
     later.any(line_kind::chooses_readers).then(|| Command::Refuse {
         code: ErrorCode::LooksLikeCommand,
