@@ -100,3 +100,28 @@ fn the_rebuild_after_a_withdrawal_waits_for_the_end_of_its_burst_and_outlasts_a_
     drop(database);
     assert!(!is_due(&scratch.open(PLENTY)));
 }
+
+#[test]
+fn a_large_store_is_rebuilt_after_a_withdrawal_too_but_later_and_not_at_a_start() {
+    let scratch = StoreDir::new();
+    let has_trace = || String::from_utf8_lossy(&std::fs::read(scratch.file()).unwrap()).contains("regret");
+    let mut database = scratch.open(PLENTY);
+    // This makes the store large, and leaves a text in the unused part of a page.
+    let sql = "INSERT INTO facts VALUES ('ballast', zeroblob(9 << 20)); PRAGMA secure_delete = OFF;
+        CREATE TABLE spill (text); INSERT INTO spill VALUES ('stays'), (replace(hex(zeroblob(50)), '0', 'regret'));
+        DELETE FROM spill WHERE rowid = 2; PRAGMA secure_delete = ON";
+    database.connection.execute_batch(sql).unwrap();
+    write(
+        &mut database,
+        [delivered("b", id(1, 1, 1), "hi"), super::search_tests::amended(1, Change::Unsend)],
+    );
+    drop(database);
+
+    let mut database = scratch.open(PLENTY);
+    assert!(has_trace() && database.has_withdrawn);
+    assert!((2 * 60..3 * 60).contains(&database.wipe_delay().as_secs()));
+    database.wipe_withdrawn();
+    assert!(!has_trace());
+    drop(database);
+    assert!(!scratch.open(PLENTY).has_withdrawn);
+}

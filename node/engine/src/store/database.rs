@@ -68,7 +68,7 @@ pub struct Database {
     pub(super) records: u64,
     /// While deleted messages may still be stored: the conversations that have lost one so far.
     swept: Option<BTreeSet<Chat>>,
-    /// Whether a batch has withdrawn a message since this was last taken.
+    /// Whether a batch has withdrawn a message since this was last taken, or an earlier run has left that to be wiped.
     pub(super) has_withdrawn: bool,
     /// Whether no write follows the next. Waiting messages then take the spare room rather than be lost.
     pub(super) is_closing: bool,
@@ -97,7 +97,7 @@ impl Database {
             restored = Restored { excess, ..database.restored().map_err(|error| explain(path, &error))? };
         }
         database.make_shrinkable();
-        database.wipe_withdrawn();
+        database.wipe_withdrawn_if_small();
         Ok((database, restored))
     }
 

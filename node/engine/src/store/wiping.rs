@@ -5,6 +5,7 @@
 
 use std::io;
 use std::path::Path;
+use std::time::Duration;
 
 use decury_files::private_file::{self, remove_if_there, with_suffix};
 use decury_files::room::Room;
@@ -18,8 +19,10 @@ use super::database::{Database, NO_SPILLING};
 use super::sweeping::{TRACES, WITHDRAWN};
 use super::trouble::failure;
 
-/// The most pages in a database that is rebuilt after a withdrawal, which other users can cause at will.
-const WITHDRAWAL_PAGES_MAX: u32 = 2_048;
+/// The most pages in a database that is rebuilt right after a withdrawal.
+const SMALL_PAGES_MAX: u32 = 2_048;
+/// The time for which a larger one waits, for each page. Other users can withdraw at will, and must not keep the disk busy.
+const WAIT_PER_PAGE: Duration = Duration::from_millis(60);
 /// The name of the copy beside the store, behind the store's own.
 const COPY: &str = "-rebuilt";
 /// The room that a rebuild leaves for everything else.
@@ -34,16 +37,33 @@ impl Database {
         }
     }
 
-    /// Wipes the messages that this run or an earlier one has withdrawn, unless the store is large.
+    /// Returns how long the rebuild after a withdrawal must wait for the size of the store.
+    pub(super) fn wipe_delay(&self) -> Duration {
+        match self.pragma("page_count") {
+            Ok(pages) if pages > SMALL_PAGES_MAX => WAIT_PER_PAGE * pages,
+            _ => Duration::ZERO,
+        }
+    }
+
+    /// Wipes the messages that this run or an earlier one has withdrawn.
     pub(super) fn wipe_withdrawn(&mut self) {
-        if let Err(error) = self.rebuild_if_due(WITHDRAWN, WITHDRAWAL_PAGES_MAX) {
+        if let Err(error) = self.rebuild_if_due(WITHDRAWN) {
             log::warn!("a copy of a deleted text may stay in the store's free space: {error}");
+        }
+    }
+
+    /// Does that if the store is small, as a start or an end must be quick. Otherwise it stays due.
+    pub(super) fn wipe_withdrawn_if_small(&mut self) {
+        if self.wipe_delay().is_zero() {
+            self.wipe_withdrawn();
+        } else {
+            self.has_withdrawn = self.has_fact(WITHDRAWN).unwrap_or(true);
         }
     }
 
     /// Wipes the conversations that this run or an earlier one has deleted. Returns why traces remain, if they do.
     pub(super) fn wipe_conversations(&mut self) -> Option<StoreTrouble> {
-        let error = self.rebuild_if_due(TRACES, u32::MAX).err()?;
+        let error = self.rebuild_if_due(TRACES).err()?;
         log::warn!("cannot wipe a deleted conversation: {error}");
         Some(self.note_trouble(&error))
     }
@@ -80,14 +100,16 @@ impl Database {
         }
     }
 
-    /// Rebuilds a store that has this fact and no more pages.
-    fn rebuild_if_due(&mut self, fact: &str, pages_max: u32) -> Result<(), Error> {
-        if !self.connection.prepare("SELECT 1 FROM facts WHERE name = ?")?.exists([fact])? {
+    fn has_fact(&self, fact: &str) -> Result<bool, Error> {
+        self.connection.prepare("SELECT 1 FROM facts WHERE name = ?")?.exists([fact])
+    }
+
+    /// Rebuilds a store that has this fact.
+    fn rebuild_if_due(&mut self, fact: &str) -> Result<(), Error> {
+        if !self.has_fact(fact)? {
             return Ok(());
         }
-        if self.pragma("page_count")? <= pages_max {
-            self.rebuild()?;
-        }
+        self.rebuild()?;
         self.connection.execute("DELETE FROM facts WHERE name = ?", [fact]).map(drop)
     }
 

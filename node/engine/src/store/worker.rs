@@ -27,7 +27,7 @@ const BATCH: usize = 4_096;
 const PAUSE: Duration = Duration::from_millis(50);
 /// Interval at which a failed write is repeated.
 const RETRY_EVERY: Duration = Duration::from_secs(1);
-/// The time without a further withdrawal after which the store is rebuilt, and the longest time for which that waits.
+/// The time without a further withdrawal after which a small store is rebuilt, and the longest time for which that waits.
 const REBUILD_AFTER: Duration = Duration::from_secs(3);
 const REBUILD_WITHIN: Duration = Duration::from_secs(60);
 /// Largest number of waiting tasks, and of bytes in them, while writing fails. The oldest messages of groups are
@@ -97,14 +97,14 @@ impl Worker {
         if !self.waiting.is_empty() {
             self.write();
         }
-        self.database.wipe_withdrawn();
+        self.database.wipe_withdrawn_if_small();
     }
 
     fn wipe_after_burst(&mut self) {
         let now = Instant::now();
         if std::mem::take(&mut self.database.has_withdrawn) {
             let first = self.withdrawals.map_or(now, |burst| burst.first);
-            let rebuild_at = (now + REBUILD_AFTER).min(first + REBUILD_WITHIN);
+            let rebuild_at = (now + REBUILD_AFTER).min(first + REBUILD_WITHIN) + self.database.wipe_delay();
             self.withdrawals = Some(Withdrawals { first, rebuild_at });
         }
         if self.withdrawals.take_if(|burst| burst.rebuild_at <= now).is_some() {
