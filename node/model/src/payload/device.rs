@@ -75,6 +75,8 @@ pub enum DeviceNote {
     UnsharedWanted,
     /// The answer: the conversations that the sender does not sync with the receiver, as its screens call them.
     Unshared(List<String, UNSHARED_MAX>),
+    /// The departure in the next note was no decision of the user: an admin has removed her.
+    Removed(Box<GroupChoice>),
 }
 
 /// A conversation as all computers of a user know it. Their handles differ.

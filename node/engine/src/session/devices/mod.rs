@@ -97,6 +97,9 @@ fn notes<'a>(core: &Core, choices: impl Iterator<Item = &'a DatedChoice>) -> Vec
         };
         let Some(conversation) = core.conversation(handle) else { continue };
         let choice = GroupChoice { at: dated.at, handle, conversation, order: place.map(|(order, _)| order) };
+        if place.is_none() && core.stays.removed.contains(&handle) {
+            groups.push(DeviceNote::Removed(Box::new(choice.clone())));
+        }
         groups.push(DeviceNote::Group(Box::new(choice)));
     }
     let note = |some: &[&DatedChoice]| DeviceNote::Choices(some.iter().copied().cloned().collect());

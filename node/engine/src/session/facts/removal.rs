@@ -47,6 +47,17 @@ impl Request {
 }
 
 impl KnownGroup {
+    /// Tells the user that she was removed. Returns false if she has been told.
+    fn expel(&mut self, core: &mut Core, group: GroupName) -> bool {
+        if std::mem::replace(&mut self.is_expelled, true) {
+            return false;
+        }
+        // The notice waits for the disk, so her other computers could hear of the departure first.
+        core.stays.removed.insert(group);
+        core.report_change(None, PeopleNotice::Expelled(group, core.config.name));
+        true
+    }
+
     /// Ends the entries of the visitors whose hosts the `new` charter removes, and returns their names.
     fn dismiss_visitors(&self, core: &mut Core, group: GroupName, new: &Charter) -> Vec<UserName> {
         let gone = new.gone();
@@ -237,12 +248,18 @@ impl Facts {
             if core.secrets.present_id(group) == Some(id)
                 && core.returns_to(group)
                 && known.stored.facts.charter.as_ref().is_some_and(is_entitled)
-                && !std::mem::replace(&mut known.is_expelled, true)
+                && known.expel(core, group)
             {
-                core.report_change(None, PeopleNotice::Expelled(group, core.config.name));
                 core.push(Effect::Expelled(group));
             }
             known.end_offer(core, group, by, id);
+        }
+    }
+
+    /// Handles that another computer of the user has learnt of her removal.
+    pub(crate) fn note_expelled(&mut self, core: &mut Core, group: GroupName) {
+        if let Some(known) = self.groups.get_mut(&group) {
+            known.expel(core, group);
         }
     }
 

@@ -38,6 +38,7 @@ impl Session {
                 }
             }
             DeviceNote::Group(choice) => self.merge_group(*choice),
+            DeviceNote::Removed(choice) => self.take_removal(&choice),
             DeviceNote::People(facts) => {
                 core.update_people(|people| facts.into_iter().for_each(|it| people.adopt(it)))
             }
@@ -108,6 +109,17 @@ impl Session {
     pub(super) fn merge_choice(&mut self, dated: DatedChoice) {
         if let Some(choice) = self.devices.choices.merge(&mut self.core, dated) {
             self.adopt(choice);
+        }
+    }
+
+    /// Tells the user that she was removed from a group, unless she has joined it again since.
+    fn take_removal(&mut self, GroupChoice { at, conversation: theirs, .. }: &GroupChoice) {
+        let core = &mut self.core;
+        if let Some(group) = core.find_conversation(|own| own.identity.is_same(&theirs.identity))
+            && core.returns_to(group)
+            && self.devices.choices.date_of(group) < *at
+        {
+            self.facts.note_expelled(core, group);
         }
     }
 

@@ -200,6 +200,26 @@ fn a_removal_is_known_as_one_after_each_start() {
 }
 
 #[test]
+fn a_removal_is_known_as_one_on_a_second_computer() {
+    let outcome = |is_laptop_on: bool| {
+        let mut world = camp();
+        run(&mut world, BOB, "hello");
+        let mut laptop = super::devices::second(&mut world, BOB);
+        if !is_laptop_on {
+            stop(&mut world, laptop);
+        }
+        remove(&mut world, ANN, "bob");
+        if !is_laptop_on {
+            laptop = come_back(&mut world, laptop, None);
+        }
+        world.pass(30 * SECOND);
+        let scene = open(&mut world, laptop, "#camp");
+        Vec::from_iter(scene.conversations.iter().filter_map(|it| Some(it.group.as_ref()?.membership)))
+    };
+    assert_eq!([true, false].map(outcome), [[Membership::Removed]; 2]);
+}
+
+#[test]
 fn pairing_keeps_the_name_that_the_user_has_chosen() {
     let mut world = camp();
     let name: DisplayName = "Ann Miller".parse().unwrap();
