@@ -78,10 +78,13 @@ impl SavedLines {
     /// Saves the id that a group has given to a message, if that is a saved one.
     pub(super) fn note_sent(&mut self, core: &mut Core, group: GroupName, id: MessageId, payload: &Bytes) {
         let Some(place) = self.place_of(group, payload) else { return };
+        let chat = Chat::Group(group);
+        // The lines that have left just before it are not in the history yet.
+        let earlier = self.lines.iter().filter(|line| line.chat == chat).filter_map(|line| line.sent_at);
+        let latest = earlier.fold(core.sort_times.highest_in(chat), u64::max);
         let mut lines = self.lines.clone();
         lines[place].id = Some(id);
-        lines[place].sent_at =
-            Some(times::after(core.sort_times.highest_in(Chat::Group(group)), core.time_of_day()));
+        lines[place].sent_at = Some(times::after(latest, core.time_of_day()));
         self.store(core, lines);
         core.journal.request(StoreTask::Commit);
         self.held.insert(group, core.journal.records());

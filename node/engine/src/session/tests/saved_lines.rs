@@ -67,6 +67,8 @@ fn a_waiting_line_reaches_its_group_once_whenever_the_node_is_killed() {
             let texts = Vec::from_iter(at_bob.iter().map(|(text, _, is_proven)| (text.as_str(), *is_proven)));
             assert_eq!(texts, [("one", true), ("two", true), ("one", true)], "{order}, {records} records");
             assert_eq!(stored(&world, ann, lobby), at_bob, "{order}, {records} records");
+            let times = Vec::from_iter(world.nodes[ann].store.listed(lobby).iter().map(|it| it.sort_time));
+            assert!(times.is_sorted_by(|a, b| a < b), "{order}, {records} records: {times:?}");
         }
     }
 }
