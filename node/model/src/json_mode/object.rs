@@ -23,6 +23,8 @@ impl<W: Write> Object<W> {
         object.result
     }
 
+    /// Inlined, a name has a known length, and is copied without a call.
+    #[inline(always)]
     pub(super) fn field(&mut self, name: &'static str, value: impl Serialize) -> &mut Self {
         self.name(name);
         self.value(value);
@@ -30,11 +32,13 @@ impl<W: Write> Object<W> {
     }
 
     /// Adds a value as a string.
+    #[inline(always)]
     pub(super) fn string(&mut self, name: &'static str, value: impl Display) -> &mut Self {
         self.field(name, format_args!("{value}"))
     }
 
     /// Adds a field that is left out if it has no value.
+    #[inline(always)]
     pub(super) fn optional(&mut self, name: &'static str, value: Option<impl Serialize>) -> &mut Self {
         match value {
             Some(value) => self.field(name, value),
