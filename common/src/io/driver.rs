@@ -1,4 +1,4 @@
-//! The mio event loop: one thread waits for UDP datagrams and timers, and feeds them to the state machines.
+//! The steps of the mio event loop: one thread waits for UDP datagrams and timers, and feeds them to the state machines.
 //!
 //! Each round sends what the protocol has to say, sleeps in mio's `Poll` until a datagram arrives or the next deadline
 //! comes, and hands both to the protocol. The page of [`io`](crate::io) shows that loop, and the programs run it in

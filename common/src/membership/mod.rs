@@ -26,6 +26,9 @@
 //! - A join request contains addresses to try, so it counts only if its node has echoed a heartbeat.
 //! - A view in which nothing has moved for ten seconds is replaced, which ends forged acknowledgements and priorities.
 //! - After three failures to fetch a cut, the coordinator continues alone, and the missing message arrives after the merge.
+//!
+//! A departing member takes part until the view without it is installed. If its own messages wait behind history, it first waits up
+//! to two seconds for that. Failed merges are retried with a backoff of up to 30 seconds, so a flapping link doesn't keep the group busy.
 
 mod attempt;
 mod attempt_numbers;

@@ -3,6 +3,8 @@
 //! Each peer has its own, so a slow one never delays the detection of another's crash. They stretch at a node that rests,
 //! and at one that no peer answers in time. If all peers look slow, the fault is probably this node's own (Dadgar, Phillips
 //! and Currey, *Lifeguard*, 2018), and to suspect them all would protect no one.
+//!
+//! At a node that rests, losses leave the link to a slow peer good, since a detour would add to the queue.
 
 use std::time::Duration;
 

@@ -1,4 +1,7 @@
-//! The loop that joins a session to its socket, store, files and screens. The host and each visitor run one.
+//! The mio event loop of a node, which joins a session to its socket, store, files and screens.
+//!
+//! Each turn of [`MainLoop::run`] sleeps in mio's `Poll` until a datagram arrives or the next deadline comes. It hands what has
+//! arrived to the session, and then sends and shows what that has to say. The host and each visitor run one loop.
 
 use std::ops::ControlFlow;
 use std::time::Duration;

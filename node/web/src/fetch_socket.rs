@@ -1,7 +1,8 @@
 //! Carries a socket's messages over plain requests, for browsers and proxies that open no WebSocket.
 //!
 //! The answer to `GET lines` stays open, and has a line for each event. Each `POST lines` brings the page's next messages, one in
-//! each line. The page invents an id that connects the two, and `page/fetch-socket.js` is its end.
+//! each line. The page invents an id that connects the two (`Decury-Socket`), and numbers its posts (`Decury-Post`). A line with
+//! the field `socket` says `open`, `ping` or `close`. `page/fetch-socket.js` is the other end.
 
 use std::collections::VecDeque;
 use std::ops::{Range, RangeInclusive};

@@ -2,6 +2,11 @@
 //!
 //! A page names no paths. It reads files that the node has offered or received, by their numbers. It uploads into a
 //! directory of its own, and then offers the file by its name.
+//!
+//! On the socket, a message and its answer each begin with a line of JSON, followed by up to 256 KiB. The answer is `{"at":OFFSET}` or
+//! `{"error":"..."}`. The requests are `{"upload":{"name":"cat.png","at":0}}`, which appends, `{"read":{"file":3,"at":0}}`,
+//! `{"size":{"file":3}}`, `{"export":{"name":"all.txt","at":0}}` and `{"discard":{"name":"cat.png"}}`. The line
+//! `{"offer":"cat.png","in":"#lobby"}` offers an upload, and closing the socket deletes the unfinished ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File, OpenOptions};

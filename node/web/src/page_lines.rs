@@ -2,6 +2,17 @@
 //!
 //! A message is a line as a script sends it, or a JSON object with what a person has typed into a conversation. The
 //! node's one parser decides what either means. The fields of a form pass no parser.
+//!
+//! A client with `local` in its `ready` can also send `{"upkeep":TASK}` with an id. An empty pass phrase means none.
+//!
+//! | task | notice |
+//! |---|---|
+//! | `{"backup":{"export":"NAME","pass_phrase":""}}` | `backed_up`; the file is then at `exports/NAME` |
+//! | `{"restore":{"upload":"ID","pass_phrase":""}}` | `restoring`; the node then restarts at the same address |
+//! | `{"device":"CODE"}` | `pairing_digits` and `paired`; the node then restarts with the other computer's key |
+//! | `{"start_at_login":true}`, `false`, or `null` to ask | `starts_at_login` or `starts_by_hand` |
+//! | `"measure_replaced"`, `"delete_replaced"` | `replaced_data`, with the `bytes` that restores have moved aside |
+//! | `"delete_stray_files"`, from any client | `stray_files_deleted` |
 
 use std::io;
 use std::path::PathBuf;

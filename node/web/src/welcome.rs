@@ -1,7 +1,9 @@
 //! Serves the page before there is a user: it asks for a name, the code of another computer, or a backup.
 //!
 //! It is the user's own page, at the address and with the secret that the node's first run takes over. Its socket begins with the event
-//! `welcome` in the place of `ready`, and each line gets one answer.
+//! `welcome` in the place of `ready`, and each line gets one answer: `{"name":"Ann"}`, `{"device":"CODE"}` and `{"restore":{...}}`
+//! get `error` or `starting`. `digits` has what to type on the other computer.
+//! If the node cannot start, `welcome` comes again with a `failure`.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;

@@ -3,6 +3,9 @@
 //! The requester sorts its senders into buckets, and sends a hash of each. The source lists its senders in the buckets
 //! that differ, and the requester marks those whose messages it lacks. So the cost follows what it has missed, not the
 //! group's age. Each request repeats the hashes, so the source keeps no state.
+//!
+//! A larger digest would add hundreds of kilobytes to each `Promise`. The latest 16,384 senders are compared. A member who has missed
+//! more joins than that may report a gap falsely, and after 24,576, the others may get his oldest messages again.
 
 use std::collections::BTreeSet;
 

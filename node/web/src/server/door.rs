@@ -1,4 +1,8 @@
 //! The server's part in letting people in: the host's commands, and the sockets of those who knock.
+//!
+//! A client that sends a group's code instead of a secret gets `door` (`group`, `title`, `host`, `knocked`). It sends `{"knock":"Pia"}`,
+//! or `{"secret":"..."}` as a visitor of another group, and gets `error`, or `knocked` with a `secret` for later connections. `ready` or
+//! `denied` follows when the host answers. A personal code gets `returned`, with a `secret` that replaces the visitor's earlier ones.
 
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;

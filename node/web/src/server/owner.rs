@@ -1,4 +1,7 @@
 //! The server's part in letting the host's own browsers in: by the secret, a ticket, or a key that the server knows.
+//!
+//! A browser that Decury opens sends a ticket, gets the event `secret`, and registers a P-256 key with `remember`. In a later run it
+//! sends that `key`, gets a `challenge`, and earns `secret` with its `signature`.
 
 use decury::base::time::Instant;
 use decury_tracker::stream_machine::StreamId;

@@ -1,6 +1,14 @@
 //! Shuts retired keys out of groups, and lets in the successors that an admin has accepted (`docs/internals/keys.md`).
 //!
 //! All of this follows from the stored state, so it happens on whichever computer of an admin first knows enough.
+//!
+//! All admins may be away. So each member leaves any view with Bob's old key, and then ignores that key and its announced
+//! replacements. The first admin to hear the news removes the old key, which changes the group's key. Once an admin accepts
+//! the new key, Bob is back, with the same access to the history.
+//!
+//! Without an announcement, an ordinary member cannot keep the old key out alone, and stays if the others bring it back. An admin
+//! removes it as a replacement, so that no one reads "Bob was removed". Keys that were online together may be two people, so
+//! the admin is asked first.
 
 use std::collections::BTreeSet;
 

@@ -1,8 +1,9 @@
 //! Members who fetch one file take turns, so that it crosses a thin link about once.
 //!
-//! Suppose that Ann offers a video over a slow uplink, and nine members fetch it. Each begins at Ann, so a short download never
-//! gets here. One that lasts tells the others twice a second from whom it fetches, and when it expects to end. Those who have the
-//! whole file answer so, and are *holders*. A *rival* is a fetcher who will end sooner. From that, each member decides alone:
+//! Suppose that Ann offers a video over a slow uplink, and nine members fetch it. Each begins at Ann, so a short download, as of a
+//! photo, never gets here. One that lasts tells the others twice a second from whom it fetches, and when it expects to end.
+//! Those who have the whole file answer so, and are *holders*. A *rival* is a fetcher who will end sooner. From that, each member
+//! decides alone:
 //!
 //! 1. **Near comes first.** He uses no holder if another one is much nearer, and waits for a much nearer rival. If a holder proves
 //!    slower than his first source, he goes back.

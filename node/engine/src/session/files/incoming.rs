@@ -1,4 +1,7 @@
 //! A file on its way to this node: from whom it comes, and what the disk has to do.
+//!
+//! The pieces go in order to a `.part` file, whose length says where to resume. It is renamed only if the hash matches, so a member
+//! who sends a wrong piece cannot forge the file. He costs at most two further downloads, which prefer other members.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

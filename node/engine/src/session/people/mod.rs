@@ -7,6 +7,8 @@
 //! - The keys that the user has accepted for each other are one *person*. The handle of its first key leads to its current one.
 //!   `recanting` parts them again.
 //! - A key that has no answer yet is a person of its own. `strangers` and `questions` ask about it, and `answers` has the replies.
+//!
+//! Outside of this module, a login name is only a `Login`, which leads to a person only together with a key. Clippy enforces that.
 
 #![allow(clippy::disallowed_methods, reason = "handles are made here")]
 

@@ -2,6 +2,11 @@
 //!
 //! Only a yes without a statement can be wrong in this way. The facts still only grow: a recantation voids the yes up to its
 //! own time, on whichever computer and in whichever order the two meet.
+//!
+//! Each of the two Bobs keeps the keys that he has announced, and the group messages that he has signed. While the yes stood, the
+//! second one may have synced the first one's private messages as his own (`own_key` asks him if he has met the first). So nothing
+//! older than the recantation is fetched from him. Both keys, the visitors and unattended nodes are told, and the user's own removals
+//! of the first Bob are undone. He may then read as far back as the two could together.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,11 @@
 //! The keys that are retired, and the keys that claim or have their places.
+//!
+//! A thief could postdate an announcement to keep writing. So its date is capped at an hour after this node's clock or its newest
+//! message, whichever is later. The earliest announcement counts, but never from before its user was last seen in a group. Once a
+//! new key is accepted, its announcement counts instead, and every message that the owner's clock dates before it is taken.
+//!
+//! If another new key appears after that, the user is warned, and her messages still go to the accepted one. The rival counts as
+//! another person. It is not retired, so she can correct a wrong choice. The owner's node forgets whom his other computers have verified.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,7 @@
 //! Leaves a group for good, and takes in the departures of others.
+//!
+//! Ann sends each member those of her last messages that the member may read. She also posts a hidden group message, so that sync
+//! spreads the news. If Bob gets it when she has rejoined his view, he ignores it, unless that view ends within a minute.
 
 use bytes::Bytes;
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};

@@ -1,4 +1,7 @@
 //! Checks the messages that another store has sent, and passes them to this one.
+//!
+//! A withdrawal counts if it comes from its author, or with a signature of its own. A script that sends more than 256 messages at
+//! once signs several together, and such a withdrawal then comes only from its author.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

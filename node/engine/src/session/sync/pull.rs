@@ -12,6 +12,8 @@
 //!
 //! The source still has the messages that the user has deleted, so their ranges differ for ever. Those times get a `Parts` of
 //! their own, which keeps the ranges the same at each meeting. The store remembers the hash of one that has had nothing wanted.
+//!
+//! Queries are sized so that an answer takes under a second, because private messages wait behind it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -14,6 +14,10 @@
 //!
 //! BBR rests every ten seconds. This pace rests whenever the delay or the loss exceeds the measure. So a good line is
 //! never idle, and a message never waits long behind a file.
+//!
+//! The pace has weaknesses. Where a line drops what exceeds its rate and hardly queues, one download makes it drop 20 to 30 %, and
+//! two up to 65 %, which leaves TCP's Reno a tenth. Behind a queue of seconds, CUBIC takes five times as much as a download. At 40 %
+//! loss, a download gets a quarter of the line. At most 1,024 pieces are under way, which is 1.9 MB/s with a round trip of 600 ms.
 
 use std::collections::VecDeque;
 use std::time::Duration;
