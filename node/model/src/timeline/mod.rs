@@ -49,7 +49,6 @@ pub use present::Present;
 pub use subscription::{Request, Scene, ScreenId, Update, Window};
 
 use crate::messages::rows::{Key, Position, SystemLine, Unread};
-use crate::records::files::FileRecord;
 use crate::records::journal_record::StoreTrouble;
 use crate::session::mentions::Me;
 use crate::session::row_query::{Row, RowAnswer, RowQuery, Rows};
@@ -206,8 +205,9 @@ impl Timeline {
 
     /// Notes a record on its way to the store.
     pub fn handle_record(&mut self, record: &JournalRecord) {
-        if let JournalRecord::File(record) = record {
-            self.note_file(record);
+        if record.can_change_any_chat() {
+            self.is_stale = true;
+            self.changed.extend(self.screens.values().filter_map(|screen| Some(screen.position?.chat)));
         }
         // A profile changes without an event.
         self.is_stale |= matches!(record, JournalRecord::Person(_));
@@ -220,14 +220,6 @@ impl Timeline {
         if let Some(chat) = record.changed_chat().filter(|_| self.reader.is_some()) {
             self.is_stale = true;
             self.changed.insert(chat);
-        }
-    }
-
-    /// Lets the open conversations be read again, if the states of their offers may have changed.
-    fn note_file(&mut self, record: &FileRecord) {
-        if record.can_change_offers() {
-            self.is_stale = true;
-            self.changed.extend(self.screens.values().filter_map(|screen| Some(screen.position?.chat)));
         }
     }
 
