@@ -128,23 +128,23 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
         SessionEvent::Left { group, .. } => _ = object.field("group", group),
         SessionEvent::Current { group, .. } => _ = object.field("group", group),
         SessionEvent::Talking { user, .. } => _ = object.field("group", Null).field("with", user),
-        SessionEvent::Sent { group, id, .. } => _ = object.field("group", group).string("id", id),
-        SessionEvent::PrivateSent { to, id, .. } => _ = object.field("to", to).string("id", id),
+        SessionEvent::Sent { group, id, .. } => _ = object.field("group", group).id(id),
+        SessionEvent::PrivateSent { to, id, .. } => _ = object.field("to", to).id(id),
         SessionEvent::Stored { id, to, carrier, .. } => {
-            object.string("id", id).field("state", "stored").field("by", to).optional("carrier", *carrier);
+            object.id(id).field("state", "stored").field("by", to).optional("carrier", *carrier);
         }
         SessionEvent::Receipt { id, by, .. } => {
-            object.string("id", id).field("state", "delivered").field("by", by);
+            object.id(id).field("state", "delivered").field("by", by);
         }
         SessionEvent::Message(arrival) => message(object, arrival),
         SessionEvent::Read { chat, id, .. } => {
-            object.optional("group", chat.group()).string("id", id).optional("with", chat.user());
+            object.optional("group", chat.group()).id(id).optional("with", chat.user());
         }
         SessionEvent::Amended { chat, id, from, change, .. } => {
             if let Change::React(emoji) = change {
                 object.field("emoji", emoji.as_ref().map_or("", Emoji::as_str));
             }
-            object.field("from", from).optional("group", chat.group()).string("id", id);
+            object.field("from", from).optional("group", chat.group()).id(id);
             if let Change::Edit(text) = change {
                 object.field("text", Text::plain(text.clone()).safe());
             }
@@ -188,7 +188,7 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
         }
         SessionEvent::Held { group, waiting, state, .. } => {
             object.field("group", group).list("waiting", waiting, |object, held| {
-                object.string("id", held.id).field("from", held.from).string("for", held.waits_for);
+                object.id(&held.id).field("from", held.from).string("for", held.waits_for);
                 if let Some(queued) = state.queue.iter().find(|queued| queued.id == held.id) {
                     clock(object, &queued.clock);
                     object.optional("proposed", queued.proposed.map(|priority| priority.to_string()));
@@ -198,13 +198,13 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
             clock(object, &state.clock);
         }
         SessionEvent::Info { id, members, at_host, .. } => {
-            object.string("id", id).list("members", members, |object, &(name, receipt)| {
+            object.id(id).list("members", members, |object, &(name, receipt)| {
                 object.field("name", name).field("state", receipt);
                 object.flag("at_host", at_host.contains(&name));
             });
         }
         SessionEvent::Progress { group, id, by, state } => {
-            object.field("group", group).string("id", id);
+            object.field("group", group).id(id);
             object.field("by", by).field("state", Receipt::from(*state));
         }
         SessionEvent::Invite { text, .. } => _ = object.field("text", text).field("qr", qr_code::rows(text)),
@@ -249,7 +249,7 @@ fn message(object: &mut Object<impl Write>, arrival: &Arrival) {
     let &Arrival { chat, to, order, ref message, origin, again } = arrival;
     let with = chat.user().filter(|_| origin.is_synced());
     object.flag("again", again).optional("group", chat.group()).optional("with", with);
-    object.field("from", message.from).optional("to", to).string("id", message.id);
+    object.field("from", message.from).optional("to", to).id(&message.id);
     content(object, &message.text);
     if arrival.is_private() {
         object.field("stored", origin == Origin::Stored);
@@ -284,7 +284,7 @@ fn clock(object: &mut Object<impl Write>, clock: &VectorClock) {
 }
 
 fn past(object: &mut Object<impl Write>, entry: &HistoryEntry) {
-    object.string("id", entry.id).field("from", entry.from);
+    object.id(&entry.id).field("from", entry.from);
     content(object, &entry.text);
     object.field("at", entry.at).field("caught_up", entry.caught_up);
     clock(object, &entry.clock);

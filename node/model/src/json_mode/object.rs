@@ -3,7 +3,7 @@
 use std::fmt::Display;
 use std::io::{self, Write};
 
-use decury::base::id::UserName;
+use decury::base::id::{MessageId, UserName};
 use serde::Serialize;
 
 /// An object that is being written. After an error nothing more is written.
@@ -35,6 +35,15 @@ impl<W: Write> Object<W> {
     #[inline(always)]
     pub(super) fn string(&mut self, name: &'static str, value: impl Display) -> &mut Self {
         self.field(name, format_args!("{value}"))
+    }
+
+    /// Adds the field `id`, whose value needs no escapes.
+    pub(super) fn id(&mut self, id: &MessageId) -> &mut Self {
+        self.name("id");
+        if self.result.is_ok() {
+            self.result = write!(self.out, "\"{id}\"");
+        }
+        self
     }
 
     /// Adds a field that is left out if it has no value.
