@@ -72,6 +72,8 @@ struct KnownGroup {
     asked_about: BTreeSet<UserKey>,
     /// The keys that an answer on this computer has retired or restored, until the group has followed it.
     answered_here: BTreeSet<UserKey>,
+    /// The removed users whom this user has invited again in this run. Their return needs no warning.
+    invited_back: BTreeSet<UserKey>,
 }
 
 /// Returns a user's node and key, if the node is in reach and reads notes.

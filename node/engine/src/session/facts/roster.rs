@@ -21,6 +21,15 @@ impl Facts {
     pub(crate) fn removed(&self, group: GroupName) -> BTreeSet<UserKey> {
         self.groups.get(&group).map(|known| known.with_visitors(known.outside())).unwrap_or_default()
     }
+
+    /// Notes that the user sends an invitation to the person with this key.
+    pub(crate) fn note_invited(&mut self, group: GroupName, key: UserKey) {
+        if self.removed(group).contains(&key)
+            && let Some(known) = self.groups.get_mut(&group)
+        {
+            known.invited_back.insert(key);
+        }
+    }
 }
 
 impl KnownGroup {
@@ -140,11 +149,13 @@ impl KnownGroup {
     }
 
     /// Tells a user who may remove others about the removed users who have come back since.
-    pub(super) fn report_returned(&self, core: &mut Core, group: GroupName, before: &GroupFacts) {
+    pub(super) fn report_returned(&mut self, core: &mut Core, group: GroupName, before: &GroupFacts) {
         let GroupFacts { charter, roster, .. } = &self.stored.facts;
         let Some(charter) = charter.as_ref().filter(|charter| charter.may_remove(core.me)) else { return };
         for key in charter.gone().into_iter().filter(|key| !before.roster.contains_key(key)) {
-            if let Some(&name) = roster.get(&key) {
+            if let Some(&name) = roster.get(&key)
+                && !self.invited_back.remove(&key)
+            {
                 core.report_change(
                     None,
                     MembershipNotice::InvitedAgain(group, core.people.name_of(name, key)),

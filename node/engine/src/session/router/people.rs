@@ -147,6 +147,9 @@ impl Session {
                 core.emit(SessionEvent::Door { re, request: DoorRequest::Visitors(group, is_on) });
             }
             Management::Invite(user) => {
+                if let Some(key) = core.people.key(user) {
+                    facts.note_invited(group, key);
+                }
                 let title = core.timeline.title(group).cloned();
                 let line = InvitationLine { title, invitation: core.invitation(group, request.view.order) };
                 self.write(re, user, line.to_string().into());

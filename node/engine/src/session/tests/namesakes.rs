@@ -101,6 +101,22 @@ fn a_removed_user_who_is_invited_again_keeps_the_history_and_the_founder_is_told
 }
 
 #[test]
+fn a_founder_who_invites_a_removed_user_herself_is_warned_only_of_a_later_return() {
+    let mut world = camp();
+    remove(&mut world, ANN, "cid");
+    world.pass(5 * SECOND);
+    run(&mut world, ANN, "!invite camp @cid");
+    for (inviter, is_warned) in [(ANN, false), (BOB, true)] {
+        let invitation = invite(&mut world, inviter);
+        accept(&mut world, CID, &invitation);
+        world.pass(5 * SECOND);
+        assert_eq!(has_notice(&world, ANN, "invited_again"), is_warned);
+        remove(&mut world, ANN, "cid");
+        world.pass(5 * SECOND);
+    }
+}
+
+#[test]
 fn a_removed_user_keeps_the_history_across_an_old_invitation_and_a_restart() {
     let mut world = camp();
     let old = invite(&mut world, ANN);
