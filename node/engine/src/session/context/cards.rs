@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{Incarnation, UserName};
-use decury::identity::UserKey;
+use decury::identity::{Certificate, UserKey};
 use decury_model::payload::stamp::Stamp;
 use decury_model::people::visit::{HostTag, Page};
 use decury_model::{DisplayName, ScreenNames};
@@ -78,6 +78,12 @@ impl Core {
     /// Returns the host that a node's card names.
     pub(crate) fn host_tag(&self, node: Incarnation) -> Option<HostTag> {
         HostTag::from_card(self.endpoint.card(node)?)
+    }
+
+    /// Whether a node is a visitor's whom this user has never met. She takes nothing from outside her groups.
+    pub(crate) fn is_strange_visitor(&self, node: Incarnation) -> bool {
+        let is_known = |its: &Certificate| self.people.is_known(its.name, its.user);
+        self.host_tag(node).is_some() && !self.endpoint.certificate(node).is_some_and(is_known)
     }
 
     /// Returns the name of that host, if it is a known user or a peer.

@@ -191,6 +191,11 @@ impl Core {
         is_new
     }
 
+    /// Whether this is a visitor's node, and has never met the user.
+    pub(crate) fn is_closed_to(&self, user: UserName) -> bool {
+        self.config.host.is_some() && self.people.key(user).is_none()
+    }
+
     /// Returns the id for a program's private text, which comes without one. Its number is the time of day, which dates it.
     pub(crate) fn id_for_program(&self, from: UserName, node: Incarnation) -> MessageId {
         let sender = MemberId { incarnation: node, join: 0 };
@@ -215,10 +220,7 @@ impl Core {
             Origin::Stored => None,
             Origin::Live(_) | Origin::CaughtUp | Origin::Written | Origin::Synced { .. } => return true,
         };
-        let is_visitor = self.config.host.is_some();
-        if !self.intake.private.insert(from, id, conversation)
-            || (is_visitor && self.people.key(from).is_none())
-        {
+        if !self.intake.private.insert(from, id, conversation) || self.is_closed_to(from) {
             return false;
         }
         // Before its key was replaced, the sender had the handle that the successor has now.
@@ -231,7 +233,7 @@ impl Core {
             self.meet_node(conversation.incarnation);
         }
         // A visitor gets a group's new key only together with its host.
-        let has_forbidden_key = is_visitor && invitation_line::is_follow_text(payload);
+        let has_forbidden_key = self.config.host.is_some() && invitation_line::is_follow_text(payload);
         !has_forbidden_key && !self.people.is_blocked(from, None)
     }
 

@@ -79,7 +79,10 @@ impl Part for Nearby {
         if self.list_at.take_if(|at| *at <= core.now).is_none() || core.phase.is_over() {
             return;
         }
-        let users = core.users_in_reach().into_iter().filter(|user| *user != core.config.name).collect();
+        let is_closed =
+            |user| core.endpoint.find(user).is_some_and(|it| core.is_strange_visitor(it.incarnation));
+        let mut users = Vec::from_iter(core.users_in_reach());
+        users.retain(|&user| user != core.config.name && !is_closed(user));
         // Here the name of an own secret group means that one.
         let groups =
             core.endpoint.known_groups().into_iter().filter(|group| !core.secrets.contains(group.name));

@@ -216,6 +216,10 @@ impl PrivateMessages {
     fn send(&mut self, core: &mut Core, node: &Correspondent) {
         core.push(Effect::RetryLines);
         let to = node.name;
+        if core.is_strange_visitor(node.incarnation) && !self.queues.has_sent(to) {
+            let text = sentence!("{to} is a visitor, and in none of your groups; message not sent");
+            return self.refuse_unsent(core, to, (ErrorCode::NotAllowed, text));
+        }
         while let Some(message) = self.queues.next(to) {
             // A visitor gets a key only together with its host. This node may not have known it as one.
             let has_key = message.has_key();

@@ -29,6 +29,7 @@ impl Session {
                 self.handle_tracker(event);
             } else if self.core.read_cards() {
                 self.core.push(Effect::ShareFacts);
+                self.nearby.update(&self.core);
             } else if self.core.endpoint.take_peers_changed() {
                 self.core.look_for_known_members();
                 self.handle_peer_changes();

@@ -116,7 +116,8 @@ impl Session {
                     return core.endpoint.refuse_private(id);
                 }
                 let payload = decode_private(core, from, id.sender.incarnation, payload);
-                if matches!(payload, Ok(Payload::Message(..))) && core.turns_away(from) {
+                let is_text = matches!(payload, Ok(Payload::Message(..)));
+                if is_text && (core.is_closed_to(from) || core.turns_away(from)) {
                     return core.endpoint.refuse_private(id);
                 }
                 self.handle_payload(from, (id, sent_at), payload);

@@ -1,5 +1,6 @@
 //! What screens call people and groups, and whom they list.
 
+use decury_model::messages::rows::Receipt;
 use decury_model::timeline::{Content, Scene};
 use decury_model::{Chat, FileNote};
 use decury_test_support::ScratchDir;
@@ -137,6 +138,37 @@ fn a_group_has_words_for_outsiders_and_keeps_its_title_after_the_user_has_left()
     run(&mut world, fang, "!j g3c659f");
     let conversations = open(&mut world, fang, "#camp").conversations;
     assert!(conversations.iter().any(|it| it.title.as_deref() == Some("家族")), "{conversations:?}");
+}
+
+#[test]
+fn a_visitor_of_another_group_is_not_nearby_and_no_text_to_her_gets_a_tick() {
+    for has_screen in [true, false] {
+        let mut world = camp();
+        let pia = super::people::enter(&mut world, "pia", ANN, Some(ANN));
+        (world.lists_nearby, world.peers) =
+            (true, vec![super::world::address(ANN), super::world::address(pia)]);
+        let dee = start(&mut world, "dee", None);
+        run(&mut world, dee, "!j lobby");
+        if has_screen {
+            open(&mut world, dee, "#lobby");
+            world.pass(10 * SECOND);
+            let people = open(&mut world, dee, "#lobby").people;
+            let nearby = people.iter().filter(|it| it.is_nearby).map(|it| it.user.as_str());
+            assert_eq!(Vec::from_iter(nearby), ["ann", "bob", "cid"]);
+        }
+        match run(&mut world, dee, "!p pia hello") {
+            SessionEvent::Error { code, .. } => assert_eq!(code, ErrorCode::NotAllowed),
+            // Without a screen, the node has not asked for a stranger's card.
+            SessionEvent::PrivateSent { id, .. } if !has_screen => {
+                world.pass(30 * SECOND);
+                assert_eq!(
+                    Vec::from_iter(world.nodes[dee].store.receipts(id).into_values()),
+                    [Receipt::Sent]
+                );
+            }
+            answer => panic!("{answer:?}"),
+        }
+    }
 }
 
 #[test]
