@@ -121,7 +121,8 @@ fn a_visitor_reaches_no_user_outside_of_its_group() {
             break answer;
         }
     };
-    bob.event("the receipt", |event| event["event"] == "receipt" && event["id"] == sent["id"]);
+    let fate = bob.event("its fate", |event| event["event"] != "sent" && event["id"] == sent["id"]);
+    assert_eq!(fate["code"], "not_here", "{fate}");
     for (re, line, code) in [
         (1, "!p bob hi", "no_such_user"),
         (2, "!h private", "no_such_group"),
