@@ -66,8 +66,15 @@ impl SmallDisk<'_> {
 /// Writes lines into a new group, and waits until they are saved.
 fn fill(node: &mut RunningNode, group: &str, count: usize, line: &str) {
     assert_eq!(ask(node, &format!("!j {group}"))["event"], "joined");
-    for _ in 0..count {
-        node.types(line);
+    for typed in 1..=count {
+        let number = node.types(line);
+        // A busy machine may take minutes for all lines, so each wait covers only some.
+        if typed % 1_000 == 0 {
+            node.until("the next thousand lines", |said| {
+                let latest = said.lines.iter().rev().find(|event| event["event"] == "sent")?;
+                (latest["re"] == number).then_some(())
+            });
+        }
     }
     assert_eq!(texts(node, &format!("#{group} 1")).len(), 1);
 }
