@@ -53,6 +53,7 @@ impl Endpoint {
     }
 
     /// Lets a text count as new again, because the program has not read it.
+    #[cfg(feature = "io")]
     pub(crate) fn forget_text(&mut self, text: TextId) {
         self.texts.remove(&text);
     }
