@@ -106,6 +106,12 @@ impl SecretGroups {
         self.lineages.get(&group).is_some_and(|(_, entitled)| entitled.contains(&user))
     }
 
+    /// Whether a subscription is known to be that of a user with the group's present key, if the group has one.
+    pub(crate) fn vouches_for(&self, group: GroupName, subscription: Subscription) -> bool {
+        let Some(id) = self.present_id(group) else { return true };
+        subscription.ticket.is_for(id) || self.is_entitled(group, subscription.key)
+    }
+
     /// Returns the ids that a group had under earlier keys.
     pub(crate) fn earlier(&self, group: GroupName) -> &[GroupId] {
         self.lineages.get(&group).map_or(&[], |(earlier, _)| earlier)

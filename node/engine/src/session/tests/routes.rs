@@ -1,7 +1,10 @@
 //! The same message by each route, with the same consequences.
 
+use decury::base::id::MessageId;
+use decury::endpoint::StoredMessage;
 use decury::group::HistoryBounds;
 use decury_model::messages::rows::Receipt;
+use decury_model::payload::group_codec;
 use decury_model::{Arrival, MessageRef, Origin};
 
 use super::devices::{second, unread};
@@ -58,6 +61,29 @@ fn a_subscription_that_arrives_after_its_users_removal_does_not_count() {
     assert!(!core.subscribe(group("camp"), cid, subscription));
     let subscribers = core.subscribers(group("camp"));
     assert!(!subscribers.keys().any(|user| user.as_str() == "cid"), "{subscribers:?}");
+}
+
+#[test]
+fn a_newcomer_takes_no_subscription_of_a_removed_user_from_the_history() {
+    let mut world = camp();
+    let (camp, cid) = (group("camp"), "cid".parse().unwrap());
+    let wish = StoredMessage {
+        id: MessageId { sender: world.nodes[CID].session.core.endpoint.reserve_id(), count: 1 },
+        from: cid,
+        clock: Default::default(),
+        payload: group_codec::encode_subscription(world.nodes[ANN].session.core.subscription(camp, cid)),
+        proven: true,
+        proof: None,
+    };
+    keep(&mut world, BOB);
+    run(&mut world, ANN, "!remove cid");
+    let dee = enter(&mut world, "dee", ANN, None);
+    let session = &mut world.nodes[dee].session;
+    // This is what Dee knows until the group's facts arrive.
+    session.core.secrets.set_lineage(camp, Vec::new(), [session.core.me].into());
+    session.keeper.handle_message(&mut session.core, (camp, Origin::CaughtUp), &wish, Default::default());
+    let subscribers = session.core.subscribers(camp);
+    assert_eq!(Vec::from_iter(subscribers.keys().map(|user| user.as_str())), ["bob"]);
 }
 
 /// Starts a user's program again, with notifications.
