@@ -9,6 +9,9 @@ use decury_model::{DisplayName, JournalRecord, Person, Restored};
 
 use crate::session::context::Core;
 
+/// Each new key moves the date of a join by a microsecond. This is more than a computer can have missed.
+const AFTER_ALL_KEYS: u64 = 1_000;
+
 /// The decisions by subject.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Choices {
@@ -135,6 +138,10 @@ impl Choices {
             Some(expected) if matches!(choice, Choice::Group(_, None)) => {
                 self.expected.insert(subject, expected);
                 before
+            }
+            // The news of a removal can come late, and must not undo a later invitation that another computer has used.
+            _ if matches!(choice, Choice::Group(group, None) if core.stays.removed.contains(&group)) => {
+                before.saturating_add(AFTER_ALL_KEYS)
             }
             _ => core.time_of_day().max(before.saturating_add(1)),
         };

@@ -72,12 +72,14 @@ impl Facts {
             known.read_cards(core, group, &users);
             let entitled = if has_new_key { known.entitled() } else { BTreeSet::new() };
             known.told.retain(|node, _| core.endpoint.card(*node).is_some());
+            known.told_removed.retain(|node, _| core.endpoint.card(*node).is_some());
             let mut readers = Vec::new();
             for user in users {
-                if let Some((node, key)) = reader(core, user)
-                    && (is_member(node.incarnation) || entitled.contains(&key))
-                {
+                let Some((node, key)) = reader(core, user) else { continue };
+                if is_member(node.incarnation) || entitled.contains(&key) {
                     readers.push((user, node));
+                } else {
+                    known.repeat_removal(core, user, &node, key);
                 }
             }
             readers.extend(core.devices.nodes.values().map(|own| (own.node.name, own.node.clone())));
@@ -100,6 +102,7 @@ impl Facts {
         for known in self.groups.values_mut() {
             known.told.retain(|_, told| *told != user);
             known.told_presences.retain(|_, told| *told != user);
+            known.told_removed.retain(|_, told| *told != user);
         }
         core.push(Effect::ShareFacts);
     }

@@ -56,6 +56,8 @@ struct KnownGroup {
     told: BTreeMap<Incarnation, UserName>,
     /// The nodes that have been sent the presences.
     told_presences: BTreeMap<Incarnation, UserName>,
+    /// The nodes of removed users that have been told so.
+    told_removed: BTreeMap<Incarnation, UserName>,
     /// The nodes in the last view.
     present: BTreeSet<Incarnation>,
     /// The title that the front ends have.

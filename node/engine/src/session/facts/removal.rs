@@ -1,7 +1,7 @@
 //! Removes users from secret groups, and follows the removals of others to the group's new key.
 
 use decury::base::id::{GroupId, GroupName, UserName};
-use decury::endpoint::ViewInfo;
+use decury::endpoint::{Correspondent, ViewInfo};
 use decury::identity::UserKey;
 use decury_model::groups::charter::{CHARTER_MAX, Charter, Decision, ROSTER_MAX, Removal};
 use decury_model::groups::group_facts::GroupFacts;
@@ -56,6 +56,33 @@ impl KnownGroup {
         core.stays.removed.insert(group);
         core.report_change(None, PeopleNotice::Expelled(group, core.config.name));
         true
+    }
+
+    /// Lets an admin tell a node in reach if its user is removed. The first news reaches only one of her computers.
+    pub(super) fn repeat_removal(
+        &mut self,
+        core: &mut Core,
+        user: UserName,
+        node: &Correspondent,
+        key: UserKey,
+    ) {
+        let Some(charter) = self.stored.facts.charter.as_ref().filter(|it| it.may_remove(core.me)) else {
+            return;
+        };
+        let removals = Vec::from_iter(charter.removals().map(|(_, removal)| removal));
+        let Some(hers) = removals.iter().rposition(|removal| removal.key == key) else { return };
+        let is_replaced = core.people.is_retired(key) || removals[hers].is_replacement();
+        if is_replaced || !self.outside().contains(&key) || self.told_removed.contains_key(&node.incarnation)
+        {
+            return;
+        }
+        // The computer may have missed earlier keys.
+        for removal in &removals[..=hers] {
+            if core.send_private(node, Note::Removed(removal.left).encode()).is_err() {
+                return;
+            }
+        }
+        self.told_removed.insert(node.incarnation, user);
     }
 
     /// Ends the entries of the visitors whose hosts the `new` charter removes, and returns their names.

@@ -7,6 +7,7 @@ use decury_model::{Chat, DisplayName, PeopleCommand};
 use serde_json::{Value, json};
 
 use super::devices::{second, unread};
+use super::invitation::{accept, invite};
 use super::people::{ANN, BOB, CID, ask, camp, come_back, enter, noticed, remove, start, stop};
 use super::stories::{has_notice, run, typed};
 use super::timeline::open;
@@ -213,10 +214,40 @@ fn a_removal_is_known_as_one_on_a_second_computer() {
             laptop = come_back(&mut world, laptop, None);
         }
         world.pass(30 * SECOND);
-        let scene = open(&mut world, laptop, "#camp");
-        Vec::from_iter(scene.conversations.iter().filter_map(|it| Some(it.group.as_ref()?.membership)))
+        memberships(&mut world, laptop)
     };
     assert_eq!([true, false].map(outcome), [[Membership::Removed]; 2]);
+}
+
+fn memberships(world: &mut SessionWorld, node: usize) -> Vec<Membership> {
+    let scene = open(world, node, "#camp");
+    Vec::from_iter(scene.conversations.iter().filter_map(|it| Some(it.group.as_ref()?.membership)))
+}
+
+#[test]
+fn an_admin_tells_a_second_computer_of_a_removal_and_that_undoes_no_later_invitation() {
+    let mut world = camp();
+    run(&mut world, BOB, "hello");
+    let laptop = second(&mut world, BOB);
+    stop(&mut world, laptop);
+    enter(&mut world, "eve", ANN, None);
+    remove(&mut world, ANN, "eve");
+    remove(&mut world, ANN, "bob");
+    stop(&mut world, ANN);
+    let invitation = invite(&mut world, CID);
+    accept(&mut world, BOB, &invitation);
+    world.pass(5 * SECOND);
+    stop(&mut world, BOB);
+    stop(&mut world, CID);
+
+    // Ann has not heard of the invitation.
+    come_back(&mut world, ANN, None);
+    let laptop = come_back(&mut world, laptop, None);
+    assert_eq!(memberships(&mut world, laptop), [Membership::Removed]);
+
+    let desktop = come_back(&mut world, BOB, None);
+    world.pass(30 * SECOND);
+    assert_eq!([desktop, laptop].map(|node| memberships(&mut world, node)), [[Membership::Member]; 2]);
 }
 
 #[test]
