@@ -102,7 +102,7 @@ fn the_rebuild_after_a_withdrawal_waits_for_the_end_of_its_burst_and_outlasts_a_
 }
 
 #[test]
-fn a_large_store_is_rebuilt_after_a_withdrawal_too_but_later_and_not_at_a_start() {
+fn a_large_store_is_rebuilt_after_a_withdrawal_too_but_later_however_short_its_runs_are() {
     let scratch = StoreDir::new();
     let has_trace = || String::from_utf8_lossy(&std::fs::read(scratch.file()).unwrap()).contains("regret");
     let mut database = scratch.open(PLENTY);
@@ -117,11 +117,12 @@ fn a_large_store_is_rebuilt_after_a_withdrawal_too_but_later_and_not_at_a_start(
     );
     drop(database);
 
-    let mut database = scratch.open(PLENTY);
+    let database = scratch.open(PLENTY);
     assert!(has_trace() && database.has_withdrawn);
-    assert!((2 * 60..3 * 60).contains(&database.wipe_delay().as_secs()));
-    database.wipe_withdrawn();
-    assert!(!has_trace());
+    let three_minutes_pass = "UPDATE facts SET value = value - 180 WHERE name = 'withdrawn'";
+    database.connection.execute_batch(three_minutes_pass).unwrap();
     drop(database);
-    assert!(!scratch.open(PLENTY).has_withdrawn);
+
+    let database = scratch.open(PLENTY);
+    assert!(!has_trace() && !database.has_withdrawn);
 }

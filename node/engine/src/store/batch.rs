@@ -182,7 +182,7 @@ impl<'a> Batch<'a> {
             self.answers.insert(place, StoreReply::Files(query.clone(), Ok(answer)));
         }
         if self.answers.iter().any(withdraws) {
-            self.set_fact(WITHDRAWN, Some(true))?;
+            self.execute("INSERT OR IGNORE INTO facts VALUES (?, unixepoch())", [WITHDRAWN])?;
         }
         Ok(Outcome { answers: self.answers, swept })
     }

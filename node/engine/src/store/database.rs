@@ -97,7 +97,7 @@ impl Database {
             restored = Restored { excess, ..database.restored().map_err(|error| explain(path, &error))? };
         }
         database.make_shrinkable();
-        database.wipe_withdrawn_if_small();
+        database.wipe_withdrawn_unless_early();
         Ok((database, restored))
     }
 

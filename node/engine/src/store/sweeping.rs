@@ -15,7 +15,7 @@ use super::trimming::MESSAGE_COST;
 
 /// The fact that a rebuild is due. It is committed with the first deleted message, and so outlasts a crash or a full disk.
 pub(super) const TRACES: &str = "traces";
-/// The fact that a message was withdrawn since the last rebuild. It is committed with the withdrawal, and so outlasts a crash.
+/// The second of the first withdrawal since the last rebuild. It is committed with the withdrawal, and so outlasts a crash.
 pub(super) const WITHDRAWN: &str = "withdrawn";
 /// The sizes of a slice in messages. The first needs at most about 4 MB of room, if each message has its entries in other pages
 /// of the two indexes. The others are for a disk that lacks even that.

@@ -37,10 +37,15 @@ impl Database {
         }
     }
 
-    /// Returns how long the rebuild after a withdrawal must wait for the size of the store.
+    /// Returns how long the rebuild after a withdrawal must still wait for the size of the store.
     pub(super) fn wipe_delay(&self) -> Duration {
+        // A clock that was set back must not put it off.
+        let sql = "SELECT abs(unixepoch() - value) FROM facts WHERE name = ?";
+        let waited = self.connection.query_row(sql, [WITHDRAWN], |row| row.get::<_, u32>(0)).unwrap_or(0);
         match self.pragma("page_count") {
-            Ok(pages) if pages > SMALL_PAGES_MAX => WAIT_PER_PAGE * pages,
+            Ok(pages) if pages > SMALL_PAGES_MAX => {
+                (WAIT_PER_PAGE * pages).saturating_sub(Duration::from_secs(waited.into()))
+            }
             _ => Duration::ZERO,
         }
     }
@@ -52,8 +57,8 @@ impl Database {
         }
     }
 
-    /// Does that if the store is small, as a start or an end must be quick. Otherwise it stays due.
-    pub(super) fn wipe_withdrawn_if_small(&mut self) {
+    /// Does that at a start or an end, unless the store must still wait for its size.
+    pub(super) fn wipe_withdrawn_unless_early(&mut self) {
         if self.wipe_delay().is_zero() {
             self.wipe_withdrawn();
         } else {

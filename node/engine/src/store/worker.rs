@@ -97,7 +97,7 @@ impl Worker {
         if !self.waiting.is_empty() {
             self.write();
         }
-        self.database.wipe_withdrawn_if_small();
+        self.database.wipe_withdrawn_unless_early();
     }
 
     fn wipe_after_burst(&mut self) {
