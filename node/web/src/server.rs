@@ -636,7 +636,9 @@ impl<S: Service> StreamMachine for PageServer<S> {
         self.reception.expire_personal_codes(now);
         // A slow browser is no intruder: its page may connect again.
         self.close_where(CloseCode::Again, "the secret did not come in time", is_late);
-        self.resumable().into_iter().for_each(|stream| self.read(now, stream));
+        for stream in self.resumable() {
+            self.read(now, stream);
+        }
         self.test_silent_pages(now);
         if self.sweep_at <= now {
             self.sweep(now);

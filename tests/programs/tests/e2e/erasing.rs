@@ -72,7 +72,8 @@ fn fill(node: &mut RunningNode, group: &str, count: usize, line: &str) {
         if typed % 1_000 == 0 {
             node.until("the next thousand lines", |said| {
                 let latest = said.lines.iter().rev().find(|event| event["event"] == "sent")?;
-                (latest["re"] == number).then_some(())
+                let is_last = latest["re"] == number;
+                is_last.then(|| latest.clone())
             });
         }
     }
