@@ -156,16 +156,21 @@ fn a_strangers_message_waits_with_him_once_strangers_have_filled_their_room() {
     world.peers = vec![address(ANN)];
     let eve = start(&mut world, "eve", None);
     run(&mut world, eve, "!p ann first");
+    let traffic_per_minute = |world: &mut SessionWorld, minutes: u32| {
+        let before = world.sent;
+        world.pass(minutes * MINUTE);
+        (world.sent - before) / minutes as usize
+    };
+    let idle = traffic_per_minute(&mut world, 1);
     let mallory = "mallory".parse().unwrap();
     world.nodes[ANN].session.core.fill_room_of_strangers(mallory);
     run(&mut world, eve, "!p ann second");
     run(&mut world, BOB, "!p ann from a member");
-    let before = world.sent;
-    world.pass(10 * MINUTE);
+    let waiting = traffic_per_minute(&mut world, 10);
     assert_eq!(stored(&mut world, ANN, "@eve"), ["first"]);
     assert_eq!(stored(&mut world, ANN, "@bob"), ["from a member"]);
     assert!(has_notice(&world, ANN, "strangers_wait"));
-    assert!(world.sent - before < 30_000, "{} datagrams", world.sent - before);
+    assert!(waiting < idle + 300, "{waiting} datagrams a minute, and {idle} before");
 
     run(&mut world, ANN, "!p eve who is this?");
     world.pass(10 * MINUTE);
