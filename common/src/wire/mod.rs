@@ -43,7 +43,7 @@ pub use traffic_check::check_by_hand;
 const PADDING: u8 = u8::MAX;
 /// The version of this wire format. Datagrams of other versions are refused.
 pub const VERSION: u8 = 3;
-/// The capabilities that every node announces, and requires of its peers: the numbers 0 to 18, except [`PEOPLE`].
+/// The capabilities that every node announces, and requires of its peers: the numbers 0 to 18, except `PEOPLE`.
 ///
 /// A frame that its receiver does not know drops the rest of its datagram, so a new one needs a new number here.
 pub const CAPABILITIES: Capabilities = Capabilities::below(19).without(PEOPLE);
