@@ -52,6 +52,13 @@ pub(super) fn start(boot: Boot, setup: Rc<Setup>, shared: Rc<RefCell<Journal>>) 
     if ignores_disk {
         journal.count("old invitations tried");
         restored.groups.clear();
+        // The disk must agree with the run once that has joined, and its roster begins empty.
+        for (group, roster) in std::mem::take(&mut restored.rosters) {
+            let removals = roster.into_keys().map(|key| JournalRecord::Roster { group, key, entry: None });
+            disk.run(boot.now, removals.map(StoreTask::Append));
+        }
+        // The run counts its records from zero.
+        disk.restart();
         // What the user writes from now on is meant for whoever has the first key.
         journal.user(host).removed.clear();
     }

@@ -158,6 +158,10 @@ impl Facts {
     /// Those whom a removal has only overlooked stay, with their floors, until an admin decides.
     pub(crate) fn limit_roster(&self, core: &mut Core, group: GroupName) {
         let Some(known) = self.groups.get(&group).filter(|_| core.secrets.contains(group)) else { return };
+        // Under its first key, a group has left no one out. The facts may just not have arrived yet.
+        if known.stored.facts.earlier.is_empty() {
+            return;
+        }
         let entitled = known.entitled();
         let gone = known.stored.facts.charter.as_ref().map(Charter::gone).unwrap_or_default();
         // A successor waits for an admin's decision.
