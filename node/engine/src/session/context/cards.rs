@@ -178,6 +178,9 @@ impl Core {
         };
         if is_news {
             self.take_stamp(user, key, stamp);
+        } else if self.people.get(key).is_some_and(|person| person.display_name != stamp.name) {
+            // With an earlier date on the disk, the next run would take this name for the later one.
+            self.update_people(|people| people.store_date(key));
         }
     }
 

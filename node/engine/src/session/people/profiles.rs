@@ -14,6 +14,8 @@ use super::{Output, People};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Profiles {
     all: BTreeMap<UserKey, Person>,
+    /// Those whose date may be later than the stored one.
+    redated: BTreeSet<UserKey>,
     names: Names,
     blocked: BTreeSet<UserName>,
     /// Whether the last two may be out of date.
@@ -77,6 +79,7 @@ impl People {
         let before = self.get(key).cloned().unwrap_or_else(|| Person::new(name, key));
         let mut person = before.clone();
         change(&mut person);
+        let is_redated = person.named_at != before.named_at;
         let is_news = person != Person { named_at: person.named_at, ..before };
         let has_room = self.profiles.all.len() < KNOWN_USERS_MAX || person.is_blocked || key == self.me;
         if self.profiles.all.contains_key(&key) || (is_news && has_room) {
@@ -84,7 +87,18 @@ impl People {
             if is_news {
                 self.profiles.is_stale = true;
                 self.outputs.push_back(Output::Record(JournalRecord::Person(Box::new(person))));
+            } else if is_redated {
+                self.profiles.redated.insert(key);
             }
+        }
+    }
+
+    /// Stores a profile whose date has changed since.
+    pub(crate) fn store_date(&mut self, key: UserKey) {
+        if self.profiles.redated.remove(&key)
+            && let Some(person) = self.get(key).cloned()
+        {
+            self.outputs.push_back(Output::Record(JournalRecord::Person(Box::new(person))));
         }
     }
 
