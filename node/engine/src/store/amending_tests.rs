@@ -126,3 +126,11 @@ fn a_large_store_is_rebuilt_after_a_withdrawal_too_but_later_however_short_its_r
     let database = scratch.open(PLENTY);
     assert!(!has_trace() && !database.has_withdrawn);
 }
+
+#[test]
+fn a_rebuild_that_an_earlier_release_has_left_due_does_not_wait() {
+    let scratch = StoreDir::new();
+    let sql = "INSERT INTO facts VALUES ('ballast', zeroblob(9 << 20)), ('withdrawn', TRUE)";
+    scratch.open(PLENTY).connection.execute_batch(sql).unwrap();
+    assert!(!scratch.open(PLENTY).has_withdrawn);
+}
