@@ -272,9 +272,18 @@ impl Endpoint {
     }
 
     /// Whether a node is in reach, although gossip does not know it: that needs a direct way.
-    pub(super) fn is_behind_relay(&self, node: Incarnation) -> bool {
-        let is_in_reach = self.mesh.has_met(node) && !self.mesh.suspects(node) && !self.mesh.has_ended(node);
-        is_in_reach && self.gossip.peers().all(|(peer, _)| peer != node)
+    fn is_behind_relay(&self, node: Incarnation) -> bool {
+        self.was_behind_relay(node) && !self.mesh.has_lost(node)
+    }
+
+    /// Whether such a node is in reach, or may be back soon.
+    pub(super) fn is_expected_behind_relay(&self, now: Instant, node: Incarnation) -> bool {
+        self.was_behind_relay(node) && (!self.mesh.has_lost(node) || self.mesh.is_recent(now, node))
+    }
+
+    fn was_behind_relay(&self, node: Incarnation) -> bool {
+        let has_answered = self.mesh.has_met(node) && !self.mesh.has_ended(node);
+        has_answered && self.gossip.peers().all(|(peer, _)| peer != node)
     }
 
     /// Looks for a node for a few seconds, also by way of a peer that reaches it.

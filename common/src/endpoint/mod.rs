@@ -511,8 +511,9 @@ impl Machine for Endpoint {
         self.datagrams.handle_timeout(now);
         let (groups, conversations, datagrams) = (&self.groups, &self.conversations, &self.datagrams);
         let watched = self.cards.watched().flat_map(|user| self.channel.nodes_of(user));
-        let relayed =
-            Vec::from_iter(watched.map(|(node, _)| node).filter(|node| self.is_behind_relay(*node)));
+        let relayed = Vec::from_iter(
+            watched.map(|(node, _)| node).filter(|node| self.is_expected_behind_relay(now, *node)),
+        );
         let is_watched = |node| {
             self.channel.certificate(node).is_some_and(|its| self.cards.watches(its.user))
                 && (self.gossip.peers().any(|(peer, _)| peer == node) || relayed.contains(&node))

@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use super::clock_offset::{self, ClockOffset};
-use super::thresholds::{ECHO_WITHIN, EXPECTED_FOR, LASTING_LOSS, RESTING_KEPT, TOLERABLE_LOSS};
+use super::thresholds::{
+    ECHO_WITHIN, EXPECTED_FOR, LASTING_LOSS, RESTING_KEPT, TOLERABLE_LOSS, UNWANTED_KEPT,
+};
 use super::{ContactState, Mesh, Peer, Record, Rtt};
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
@@ -49,6 +51,14 @@ pub struct Slowness {
     pub is_own: bool,
 }
 
+impl Peer {
+    /// Whether one of its datagrams arrived a moment ago.
+    pub(super) fn is_recent(&self, now: Instant) -> bool {
+        let kept_for = if self.profile.rests { RESTING_KEPT } else { UNWANTED_KEPT };
+        self.contact.heard_at.is_some_and(|at| now.since(at) < kept_for)
+    }
+}
+
 impl Mesh {
     /// Returns a peer's health.
     #[inline]
@@ -68,6 +78,11 @@ impl Mesh {
     /// Whether a peer's health is [`Health::Suspected`].
     pub fn suspects(&self, node: Incarnation) -> bool {
         self.health(node) == Health::Suspected
+    }
+
+    /// The same, but also for a peer that is no longer wanted.
+    pub fn has_lost(&self, node: Incarnation) -> bool {
+        self.peers.get(&node).is_some_and(|peer| peer.contact.is_suspected())
     }
 
     /// Whether no good links lead to a peer, and the direct one is bad at present. It is not just on probation.
@@ -143,6 +158,11 @@ impl Mesh {
     /// Returns when the last datagram of a peer came.
     pub fn heard_at(&self, node: Incarnation) -> Option<Instant> {
         self.peers.get(&node)?.contact.heard_at
+    }
+
+    /// Whether a peer would be remembered even if it were not wanted.
+    pub fn is_recent(&self, now: Instant, node: Incarnation) -> bool {
+        self.peers.get(&node).is_some_and(|peer| peer.is_recent(now))
     }
 
     /// Returns the suspicion time without the effect of slow round trips.

@@ -89,7 +89,7 @@ use rest::Rest;
 use route::Routing;
 use rtt::{RttEstimator, Sent, SentLog, Trust};
 use second_way::Copies;
-use thresholds::{NEW_LINK_WAIT, RESTING_KEPT, UNWANTED_KEPT};
+use thresholds::NEW_LINK_WAIT;
 use timing::Timing;
 
 /// The way on which a datagram has arrived.
@@ -269,12 +269,10 @@ impl Mesh {
 
     /// Forgets every peer that is not `wanted`, unless one of its datagrams arrived a moment ago.
     pub fn retain(&mut self, now: Instant, wanted: impl Fn(Incarnation) -> bool) {
-        let kept_for = |peer: &Peer| if peer.profile.rests { RESTING_KEPT } else { UNWANTED_KEPT };
-        let recent = |peer: &Peer| peer.contact.heard_at.is_some_and(|at| now.since(at) < kept_for(peer));
         let (forgotten, count) = (&mut self.forgotten, self.peers.len());
         self.peers.retain(|&node, peer| {
             peer.contact.set_wanted(now, wanted(node));
-            let kept = peer.contact.is_wanted || recent(peer);
+            let kept = peer.contact.is_wanted || peer.is_recent(now);
             if !kept {
                 *forgotten = peer.sent.newest().max(*forgotten);
             }

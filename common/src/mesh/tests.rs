@@ -1,5 +1,6 @@
 use std::collections::BTreeSet;
 
+use super::thresholds::UNWANTED_KEPT;
 use super::*;
 use crate::base::address::outside_address;
 use crate::base::limits::HOPS_MAX;
