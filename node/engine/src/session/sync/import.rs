@@ -122,10 +122,19 @@ impl Page {
     }
 
     /// Drops the messages that a later pull must bring. Returns whether there were any.
-    pub(super) fn drop_early(&mut self, core: &Core, scope: Scope, defers_unknown: bool) -> bool {
+    pub(super) fn drop_early(
+        &mut self,
+        core: &Core,
+        source: UserName,
+        scope: Scope,
+        defers_unknown: bool,
+    ) -> bool {
         let (Some(group), before) = (self.chat.group(), self.messages.len()) else { return false };
         if defers_unknown {
-            self.messages.retain(|(message, _)| core.endpoint.has_delivered(group, message.id));
+            // The source is in this view, so its user's unknown messages are from another computer. No view brings those.
+            self.messages.retain(|(message, _)| {
+                message.from == source || core.endpoint.has_delivered(group, message.id)
+            });
         } else if scope.is_own() {
             // Another computer of the user is in another view, and cannot leave out the messages of this one.
             self.messages.retain(|(message, _)| core.endpoint.is_past(group, message.id));

@@ -269,7 +269,7 @@ impl Pull {
         if self.page.is_some() {
             let is_quiet = self.chat.group().is_none_or(|group| core.endpoint.is_caught_up(group));
             let Some(mut page) = self.page.take_if(|_| is_stored && is_quiet) else { return Turn::Waited };
-            self.has_deferred |= page.drop_early(core, self.scope, self.defers_unknown);
+            self.has_deferred |= page.drop_early(core, self.source.name, self.scope, self.defers_unknown);
             let lowest = page.store(core, self.scope, self.news.is_live);
             self.changed_from = self.changed_from.into_iter().chain(lowest).min();
             self.recorded = core.journal.records();
