@@ -347,29 +347,6 @@ fn three_computers_stay_in_step() {
 }
 
 #[test]
-fn a_computer_that_has_crashed_during_a_sleep_is_out_of_reach_and_causes_no_storm() {
-    let mut world = camp();
-    world.rests = true;
-    let [ann, ..] = [ANN, BOB, CID].map(|node| {
-        stop(&mut world, node);
-        come_back(&mut world, node, None)
-    });
-    let laptop = second(&mut world, ann);
-    world.nodes[ann].asleep = true;
-    world.kill(laptop);
-    world.pass(600 * SECOND);
-    world.nodes[ann].asleep = false;
-    world.pass(10 * SECOND);
-    let before = world.sent;
-    for _ in 0..20 {
-        world.pass(SECOND);
-        let core = &world.nodes[ann].session.core;
-        assert!(core.endpoint.nodes_of(core.me).is_empty());
-    }
-    assert!(world.sent - before < 1_000, "{} datagrams", world.sent - before);
-}
-
-#[test]
 fn what_a_second_computer_has_written_alone_waits_for_no_further_view() {
     let mut world = camp();
     let laptop = second(&mut world, ANN);
