@@ -45,6 +45,9 @@ struct SwarmArgs {
     /// Continue after a violation, and list the seeds of all violations.
     #[arg(long)]
     keep_going: bool,
+    /// Print each run's fingerprint. A change that keeps all behaviour keeps these.
+    #[arg(long)]
+    fingerprints: bool,
     /// Simulate replicated state machines, and check that their use is linearizable.
     #[arg(long, conflicts_with_all = ["shrink", "plan"])]
     replicas: bool,
@@ -220,6 +223,9 @@ impl Swarm {
                 }
                 None => self.args.draw(seed, is_printed),
             };
+            if self.args.fingerprints {
+                println!("seed {seed} has the fingerprint {:016x}", outcome.fingerprint);
+            }
             self.count(reached);
             self.done.fetch_add(1, Ordering::Relaxed);
             self.turns.fetch_add(outcome.figures.turns, Ordering::Relaxed);

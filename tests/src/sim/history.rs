@@ -1,10 +1,12 @@
 //! The history of a run: stores records, tracks the members' states, and passes every record to the checks.
 
 use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::time::Duration;
 
 use decury::base::id::GroupName;
 use decury::base::time::Instant;
+use decury_model::{JournalRecord, StoreTask};
 
 use super::checks::{Checks, Violation};
 use super::forged_numbers::ForgedNumbers;
@@ -184,6 +186,20 @@ impl RunHistory {
     /// Returns a fingerprint that is equal for any two runs of one seed.
     pub fn fingerprint(&self) -> u64 {
         self.fingerprint
+    }
+
+    /// Adds the records among a store's tasks to the fingerprint.
+    pub(crate) fn mix_records(&mut self, tasks: &[StoreTask]) {
+        for task in tasks {
+            let StoreTask::Append(record) = task else { continue };
+            // The paths in these lead into a new temporary folder in each run.
+            if matches!(record, JournalRecord::File(_)) {
+                continue;
+            }
+            let mut hasher = DefaultHasher::new();
+            format!("{record:?}").hash(&mut hasher);
+            self.mix(hasher.finish());
+        }
     }
 
     fn mix(&mut self, value: u64) {

@@ -176,6 +176,7 @@ impl<P: Person> PersonHost<P> {
         self.commit_at = None;
         let tasks = &self.rig.writing[..count];
         tasks.iter().for_each(|task| trace(context, "STORES", task));
+        context.history.mix_records(tasks);
         self.screens.note_commit(tasks);
         self.person.before_commit(tasks, context);
         let mut replies = self.rig.write(context.now + self.epoch, count);

@@ -185,6 +185,7 @@ impl SessionHost {
                 context.history.violate(Violation { at: context.world_now, promise: "kept once", what });
             }
         }
+        context.history.mix_records(&self.rig.writing[..self.batch]);
         let replies = self.rig.write(context.now, self.batch);
         self.rig.reply(context.now, replies);
         true
