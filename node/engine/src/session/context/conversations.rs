@@ -130,7 +130,7 @@ impl Core {
             known.identity.is_same(identity)
                 || known.predecessor.as_ref().is_some_and(|it| it.is_same(identity))
         };
-        let has_id = |group: &GroupName| self.secrets.earlier(*group).contains(&id);
+        let has_id = |group: &GroupName| self.published.earlier_ids(*group).contains(&id);
         let group = self.rosters.groups().find(has_id)?;
         self.find_conversation(is_visited).is_none().then_some(group)
     }

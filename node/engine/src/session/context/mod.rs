@@ -16,6 +16,7 @@ mod journal;
 mod labels;
 mod letter_keys;
 mod listing;
+mod member;
 mod offer_numbers;
 mod own_nodes;
 mod part;
@@ -68,6 +69,7 @@ pub(crate) use group_states::{GroupState, JoinIntent, Leave, select};
 use journal::Journal;
 use letter_keys::LetterKeys;
 pub(crate) use listing::Listing;
+pub(crate) use member::Published;
 pub(crate) use own_nodes::OwnNode;
 pub(crate) use part::{Answer, Asker, Effect, Label, Part, Recall, Whereabouts};
 pub use phase::Ending;
@@ -107,6 +109,7 @@ pub(crate) struct Core {
     cards: cards::Cards,
     pages: visitors_pages::VisitorsPages,
     pub(crate) rosters: roster::Rosters,
+    pub(crate) published: member::PublishedFacts,
     conversations: conversations::Conversations,
     /// The titles that the user may see, also of the groups that the user has left or is joining.
     pub(crate) titles: BTreeMap<GroupName, Title>,
@@ -238,6 +241,7 @@ impl Core {
             cards: cards::Cards::default(),
             pages: visitors_pages::VisitorsPages::default(),
             rosters: roster::Rosters::new(restored),
+            published: member::PublishedFacts::default(),
             conversations: conversations::Conversations(std::mem::take(&mut restored.conversations)),
             titles: BTreeMap::new(),
             sort_times: sort_times::SortTimes::new(restored),

@@ -51,10 +51,6 @@ pub(super) struct GroupRoster {
     doubted: BTreeMap<UserKey, Instant>,
     /// The members in the view who have announced their departure. Their last messages may still wait for their turn.
     departing: BTreeMap<UserKey, MemberId>,
-    /// The users whose last word is that they have left.
-    departed: BTreeSet<UserKey>,
-    /// The members who are visitors.
-    visitors: BTreeSet<UserKey>,
     /// The view that this node has first given up for each key that only its own user has retired.
     avoided: BTreeMap<UserKey, ViewId>,
     /// Whether the user has come back after leaving for good, and has not caught up since.
@@ -84,8 +80,6 @@ impl GroupRoster {
             unrecognised: BTreeMap::new(),
             doubted: BTreeMap::new(),
             departing: BTreeMap::new(),
-            departed: BTreeSet::new(),
-            visitors: BTreeSet::new(),
             avoided: BTreeMap::new(),
             is_rejoined: false,
             is_behind: false,
@@ -152,14 +146,6 @@ impl Rosters {
         self.0.entry(group).and_modify(|known| known.is_behind = true);
     }
 
-    pub(crate) fn set_departed(&mut self, group: GroupName, users: BTreeSet<UserKey>) {
-        self.0.entry(group).and_modify(|known| known.departed = users);
-    }
-
-    pub(crate) fn set_visitors(&mut self, group: GroupName, users: BTreeSet<UserKey>) {
-        self.0.entry(group).and_modify(|known| known.visitors = users);
-    }
-
     /// Returns when a member with this name and key was last in any group.
     pub(crate) fn last_seen(&self, name: Login, key: UserKey) -> Option<u64> {
         let entries = self.0.values().filter_map(|known| known.entries.get(&key));
@@ -180,12 +166,6 @@ impl Rosters {
         let avoided = self.0.get(&group).and_then(|known| known.avoided.get(&key));
         self.is_here(group, key)
             && avoided.is_some_and(|id| self.view(group).is_some_and(|view| view.id != *id))
-    }
-
-    /// Returns the users who have left, unless one of their computers is still in the view.
-    fn departed(&self, group: GroupName) -> impl Iterator<Item = UserKey> {
-        let departed = self.0.get(&group).into_iter().flat_map(|known| &known.departed);
-        departed.copied().filter(move |key| !self.is_here(group, *key))
     }
 
     pub(crate) fn id(&self, group: GroupName) -> Option<GroupId> {
@@ -256,12 +236,6 @@ impl Core {
         self.rosters.0.contains_key(&group)
     }
 
-    /// Whether a profile or a group says that a key is a visitor's.
-    pub(crate) fn is_visitor(&self, key: UserKey) -> bool {
-        self.people.get(key).is_some_and(|person| person.host.is_some())
-            || self.rosters.0.values().any(|known| known.visitors.contains(&key))
-    }
-
     /// Returns the users whom a group must neither hear nor answer.
     ///
     /// These are the retired keys. While one of them has a secret group's key, a thief could also enter with its successor.
@@ -272,13 +246,13 @@ impl Core {
         for &key in people.retired() {
             if self.rosters.is_tolerated(group, key) && !people.has_statement(key) {
                 shunned.remove(&key);
-            } else if self.secrets.is_entitled(group, key) && people.has_statement(key) {
+            } else if self.is_entitled(group, key) && people.has_statement(key) {
                 shunned.extend(people.successors(key));
             }
         }
         let can_answer =
             |key: &UserKey| self.endpoint.nodes_of(*key).iter().all(|it| self.is_messenger(it.incarnation));
-        shunned.extend(self.rosters.departed(group).filter(can_answer));
+        shunned.extend(self.departed(group).filter(can_answer));
         shunned.remove(&self.me);
         shunned
     }
@@ -297,7 +271,7 @@ impl Core {
             if self.people.is_retired(key) {
                 return;
             }
-            entry.has_left |= self.rosters.departed(group).any(|departed| departed == key);
+            entry.has_left |= self.departed(group).any(|departed| departed == key);
             entry.met = before.map_or(self.time_of_day(), |before| before.met);
         }
         if before == entry
@@ -529,8 +503,7 @@ impl Core {
         let me = self.me;
         for &(key, told) in theirs.iter().filter(|(key, _)| ![me, member].contains(key)) {
             // A member who has missed a removal may take the removed user's next key for a successor.
-            let is_outsider =
-                member != me && self.secrets.contains(group) && !self.secrets.is_entitled(group, key);
+            let is_outsider = member != me && self.secrets.contains(group) && !self.is_entitled(group, key);
             if is_outsider && told.has_left && self.rosters.get(group, key).is_none() {
                 continue;
             }
@@ -652,10 +625,10 @@ impl Core {
         let Some(key) = self.people.key(user).filter(|key| *key != self.me) else { return false };
         // The messages for a retired key wait for its successor.
         let is_removed = self.secrets.contains(group)
-            && !self.secrets.is_entitled(group, key)
+            && !self.is_entitled(group, key)
             && !self.people.is_retired(key)
             && self.rosters.get(group, key).is_none();
-        is_removed || self.rosters.departed(group).any(|departed| departed == key)
+        is_removed || self.departed(group).any(|departed| departed == key)
     }
 
     /// Whether the user with this name is expected back.

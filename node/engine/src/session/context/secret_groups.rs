@@ -9,9 +9,9 @@ use decury::base::id::{GroupId, GroupName};
 use decury::endpoint::Protection;
 use decury::identity::{GroupKey, SecretRng, UserKey};
 use decury::order::Order;
+use decury_model::JournalRecord;
 use decury_model::groups::charter::Charter;
 use decury_model::payload::note::GroupIds;
-use decury_model::{JournalRecord, Subscription};
 
 use super::config::SessionConfig;
 use super::{Core, Effect};
@@ -23,8 +23,6 @@ pub(crate) struct SecretGroups {
     keys: BTreeMap<GroupName, (GroupKey, Order)>,
     /// The names of all secret groups of this run, which no tracker may learn.
     names: BTreeSet<GroupName>,
-    /// For each group: the ids that it had under earlier keys, and the users who may have the present key.
-    lineages: BTreeMap<GroupName, (Vec<GroupId>, BTreeSet<UserKey>)>,
     rng: SecretRng,
 }
 
@@ -46,7 +44,7 @@ impl Core {
 
     /// Returns all ids that a group which this node is in has had, as far as it knows.
     pub(crate) fn known_ids(&self, group: GroupName) -> GroupIds {
-        self.rosters.id(group).into_iter().chain(self.secrets.earlier(group).iter().copied()).collect()
+        self.rosters.id(group).into_iter().chain(self.published.earlier_ids(group).iter().copied()).collect()
     }
 
     /// Returns the group that has had one of these ids, and in which the user with this key is a member.
@@ -75,7 +73,7 @@ impl SecretGroups {
             // Only tests have no keys. They can predict everything.
             Protection::Plain(node) => SecretRng::from_seed([node.0 as u8; 32]),
         };
-        SecretGroups { keys: BTreeMap::new(), names: BTreeSet::new(), lineages: BTreeMap::new(), rng }
+        SecretGroups { keys: BTreeMap::new(), names: BTreeSet::new(), rng }
     }
 
     /// Creates the key of a new group, unless there is one.
@@ -91,49 +89,8 @@ impl SecretGroups {
         self.rng.bytes()
     }
 
-    /// Notes the ids that a group has had, and who may have its present key.
-    pub(crate) fn set_lineage(
-        &mut self,
-        group: GroupName,
-        earlier: Vec<GroupId>,
-        entitled: BTreeSet<UserKey>,
-    ) {
-        self.lineages.insert(group, (earlier, entitled));
-    }
-
-    /// Whether a user has a secret group's present key, or was promised it.
-    pub(crate) fn is_entitled(&self, group: GroupName, user: UserKey) -> bool {
-        self.lineages.get(&group).is_some_and(|(_, entitled)| entitled.contains(&user))
-    }
-
-    /// Whether a subscription is known to be that of a user with the group's present key, if the group has one.
-    pub(crate) fn vouches_for(&self, group: GroupName, subscription: Subscription) -> bool {
-        let Some(id) = self.present_id(group) else { return true };
-        subscription.ticket.is_for(id) || self.is_entitled(group, subscription.key)
-    }
-
-    /// Returns the ids that a group had under earlier keys.
-    pub(crate) fn earlier(&self, group: GroupName) -> &[GroupId] {
-        self.lineages.get(&group).map_or(&[], |(earlier, _)| earlier)
-    }
-
     pub(crate) fn present_id(&self, group: GroupName) -> Option<GroupId> {
         self.keys.get(&group).map(|(key, order)| key.group(*order))
-    }
-
-    /// Returns a subscription as it holds under the group's present key, unless its user may not have that key.
-    pub(crate) fn renewed(
-        &self,
-        group: GroupName,
-        Subscription { key, ticket }: Subscription,
-    ) -> Option<Subscription> {
-        match self.lineages.get(&group).filter(|(earlier, _)| !earlier.is_empty()).zip(self.present_id(group))
-        {
-            None => Some(Subscription { key, ticket }),
-            Some(((_, entitled), id)) => {
-                entitled.contains(&key).then(|| Subscription { key, ticket: ticket.under(id) })
-            }
-        }
     }
 
     /// Sets a group's key, or makes the group an open one.
@@ -150,7 +107,6 @@ impl SecretGroups {
     /// Forgets the key of a group that this node has left for good.
     pub(crate) fn forget(&mut self, group: GroupName) {
         self.keys.remove(&group);
-        self.lineages.remove(&group);
     }
 
     pub(crate) fn key(&self, group: GroupName) -> Option<GroupKey> {

@@ -36,10 +36,26 @@ impl Core {
         self.rosters.0.iter().filter_map(|(group, known)| Some((*group, known.ticket?)))
     }
 
+    /// Whether a subscription is known to be that of a user with the group's present key, if the group has one.
+    pub(crate) fn vouches_for(&self, group: GroupName, subscription: Subscription) -> bool {
+        let Some(id) = self.secrets.present_id(group) else { return true };
+        subscription.ticket.is_for(id) || self.is_entitled(group, subscription.key)
+    }
+
+    /// Returns a subscription as it holds under the group's present key, unless its user may not have that key.
+    fn renewed(&self, group: GroupName, Subscription { key, ticket }: Subscription) -> Option<Subscription> {
+        match self.secrets.present_id(group) {
+            Some(id) if !self.published.earlier_ids(group).is_empty() => {
+                self.is_entitled(group, key).then(|| Subscription { key, ticket: ticket.under(id) })
+            }
+            _ => Some(Subscription { key, ticket }),
+        }
+    }
+
     /// Begins, renews or ends a user's subscription. Returns whether that has changed anything.
     pub(crate) fn subscribe(&mut self, group: GroupName, user: UserName, wish: Option<Subscription>) -> bool {
         let (before, name) = (self.subscription(group, user), Login::from(user));
-        let wish = wish.and_then(|wish| self.secrets.renewed(group, wish));
+        let wish = wish.and_then(|wish| self.renewed(group, wish));
         if wish == before || wish.is_some_and(|wish| self.people.is_retired(wish.key)) {
             return false;
         }

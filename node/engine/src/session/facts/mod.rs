@@ -26,7 +26,7 @@ use decury_model::groups::charter::Charter;
 use decury_model::groups::group_facts::StoredFacts;
 use decury_model::{JournalRecord, KeyNotice, MembershipNotice, Notice, PeopleNotice, Restored, Title};
 
-use crate::session::context::{Core, Effect, Part};
+use crate::session::context::{Core, Effect, Part, Published};
 pub(crate) use exchange::ReceivedFacts;
 pub(crate) use following::Move;
 pub(crate) use hearsay::Acceptance;
@@ -86,12 +86,21 @@ fn reader(core: &Core, user: UserName) -> Option<(Correspondent, UserKey)> {
 }
 
 impl KnownGroup {
+    fn published(&self) -> Published {
+        let StoredFacts { facts, presences, .. } = &self.stored;
+        let departed = presences.values().filter(|presence| !presence.is_in);
+        Published {
+            earlier: facts.earlier.iter().copied().collect(),
+            entitled: self.entitled(),
+            removed: self.with_visitors(self.outside()),
+            departed: departed.map(|presence| presence.user).collect(),
+            visitors: facts.details.visits.keys().copied().collect(),
+        }
+    }
+
     fn publish(&self, core: &mut Core, group: GroupName) {
         self.publish_title(core, group);
-        core.secrets.set_lineage(group, self.stored.facts.earlier.iter().copied().collect(), self.entitled());
-        let departed = self.stored.presences.values().filter(|presence| !presence.is_in);
-        core.rosters.set_departed(group, departed.map(|presence| presence.user).collect());
-        core.rosters.set_visitors(group, self.stored.facts.details.visits.keys().copied().collect());
+        core.published.set(group, self.published());
         self.publish_replacements(core);
     }
 
@@ -149,8 +158,14 @@ impl Facts {
     }
 
     /// Forgets a group that the user has left.
-    pub(crate) fn forget(&mut self, group: GroupName) {
+    pub(crate) fn forget(&mut self, core: &mut Core, group: GroupName) {
         self.groups.remove(&group);
+        core.published.forget(group);
+    }
+
+    /// Whether the other parts have what follows from the present facts.
+    pub(crate) fn is_published(&self, core: &Core) -> bool {
+        self.groups.iter().all(|(&group, known)| core.published.has(group, &known.published()))
     }
 
     /// Takes the users who may not have a secret group's present key off its roster.

@@ -288,7 +288,7 @@ impl Groups {
             core.ask_to_leave(group);
             return self.fail(core, group, intent, failure);
         }
-        let earlier = core.secrets.earlier(group).to_vec();
+        let earlier = core.published.earlier_ids(group).to_vec();
         core.forget_former_namesake(group, id);
         core.endpoint.shun(group, core.shunned(group));
         let joined = match core.secrets.key(group) {

@@ -330,6 +330,7 @@ impl Groups {
             self.set_current(core, None);
         }
         core.emit_when_stored(SessionEvent::Left { re, group });
+        core.push(Effect::GroupOver(group));
         core.push(Effect::RetryLines);
     }
 

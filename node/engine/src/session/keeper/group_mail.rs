@@ -165,6 +165,6 @@ impl GroupMail {
 /// Whether a letter has only messages that were sent under the group's present key here, or an earlier one.
 fn is_of_known_key(core: &Core, group: GroupName, ticket: Ticket) -> bool {
     let mut ids =
-        core.secrets.present_id(group).into_iter().chain(core.secrets.earlier(group).iter().copied());
+        core.secrets.present_id(group).into_iter().chain(core.published.earlier_ids(group).iter().copied());
     core.letters.group_of(ticket).is_some() || ids.any(|id| ticket.is_under(id))
 }

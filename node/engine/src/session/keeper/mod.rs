@@ -157,7 +157,7 @@ impl Keeper {
             && origin != (Origin::Synced { is_fresh: false })
             && let Some(wish) = group_codec::subscription(&message.payload)
             // A newcomer can get the history before the removals. The members report the wishes that still hold.
-            && wish.is_none_or(|wish| core.secrets.vouches_for(group, wish))
+            && wish.is_none_or(|wish| core.vouches_for(group, wish))
         {
             self.subscribe(core, group, message.from, wish);
         }

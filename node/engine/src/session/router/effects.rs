@@ -40,6 +40,7 @@ impl Session {
             } else if let Some((from, datagram)) = self.core.tracker.poll_relayed() {
                 self.handle_arrival(outside_address(from), &mut datagram.to_vec());
             } else if !self.advance() {
+                debug_assert!(self.facts.is_published(&self.core), "each change of the facts is published");
                 self.drop_moot_questions();
                 self.waiting.save(&mut self.core, self.private.unlocated());
                 self.refresh_screens();
@@ -73,7 +74,7 @@ impl Session {
                 self.nearby.update(core);
                 if !core.returns_to(group) {
                     self.keeper.forget(group);
-                    self.facts.forget(group);
+                    self.facts.forget(core, group);
                     self.files.handle_peers(core);
                     if let Some(choice) = self.devices.choices.expected_of(group) {
                         self.adopt(choice);

@@ -89,7 +89,7 @@ impl Session {
         let (core, people) = (&self.core, &self.core.people);
         if people.is_successor(key)
             && !people.is_accepted(key)
-            && !core.secrets.is_entitled(group, key)
+            && !core.is_entitled(group, key)
             && core.secrets.contains(group)
         {
             return log::info!("dropped a farewell of {from}: its key only claims to be a member's");

@@ -55,7 +55,7 @@ fn author(
         return None;
     }
     let name = run.name;
-    let lineage = [&[id], core.secrets.earlier(group)].concat();
+    let lineage = [&[id], core.published.earlier_ids(group)].concat();
     Some((
         run.author().map_or(name, |key| core.people.name_of(name, key)),
         is_sources || run.is_signed(&lineage),

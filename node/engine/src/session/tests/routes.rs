@@ -13,6 +13,7 @@ use super::secret::create;
 use super::stories::{run, stored};
 use super::world::{SessionWorld, address, group};
 use super::*;
+use crate::session::context::Published;
 
 const TEXT: &str = "are you there, bob?";
 
@@ -80,7 +81,8 @@ fn a_newcomer_takes_no_subscription_of_a_removed_user_from_the_history() {
     let dee = enter(&mut world, "dee", ANN, None);
     let session = &mut world.nodes[dee].session;
     // This is what Dee knows until the group's facts arrive.
-    session.core.secrets.set_lineage(camp, Vec::new(), [session.core.me].into());
+    let published = Published { entitled: [session.core.me].into(), ..Published::default() };
+    session.core.published.set(camp, published);
     session.keeper.handle_message(&mut session.core, (camp, Origin::CaughtUp), &wish, Default::default());
     let subscribers = session.core.subscribers(camp);
     assert_eq!(Vec::from_iter(subscribers.keys().map(|user| user.as_str())), ["bob"]);
