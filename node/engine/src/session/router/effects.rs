@@ -41,6 +41,9 @@ impl Session {
                 self.handle_arrival(outside_address(from), &mut datagram.to_vec());
             } else if !self.advance() {
                 debug_assert!(self.facts.is_published(&self.core), "each change of the facts is published");
+                if cfg!(debug_assertions) {
+                    self.core.assert_agreement();
+                }
                 self.drop_moot_questions();
                 self.waiting.save(&mut self.core, self.private.unlocated());
                 self.refresh_screens();
