@@ -179,7 +179,7 @@ impl Carrier {
         if self.bag.from(core.me).next().is_some() {
             let members: BTreeSet<UserKey> = core.endpoint.certificates().map(|its| its.user).collect();
             for key in members {
-                if let Some(node) = node_of(core, key).filter(|_| core.rosters.lists(key)) {
+                if let Some(node) = node_of(core, key).filter(|_| core.shares_a_group(key)) {
                     self.entrust_own(core, &node, key);
                 }
             }
@@ -189,7 +189,7 @@ impl Carrier {
             if core.people.awaits_trust(*user) || core.is_visitor(to) {
                 continue;
             }
-            for key in core.rosters.companions(to) {
+            for key in core.companions(to) {
                 if let Some(node) = node_of(core, key) {
                     self.entrust_messages(core, &node, (*user, to), messages);
                 }
@@ -252,7 +252,7 @@ impl Carrier {
         key: UserKey,
         note: CarrierNote,
     ) {
-        let is_member = core.rosters.lists(key) && core.config.host.is_none();
+        let is_member = core.shares_a_group(key) && core.config.host.is_none();
         let answer = match note {
             CarrierNote::Hold(parcel) => {
                 let id = parcel.id();

@@ -44,7 +44,7 @@ impl Core {
             return Sight::All;
         }
         let mut groups = listed.clone();
-        groups.extend(key.into_iter().flat_map(|key| self.rosters.groups_of(key)));
+        groups.extend(key.into_iter().flat_map(|key| self.groups_of(key)));
         let invited =
             self.fence.inviters.iter().filter(|(_, all)| address.is_some_and(|at| all.contains(&at)));
         groups.extend(invited.map(|(&group, _)| group));

@@ -257,8 +257,7 @@ impl Core {
             message.from = people.heir_of(from, key).unwrap_or(from);
         }
         // The user's word alone takes no one out of a group. While the others read that key's lines, the user does too.
-        let is_member = self.is_entitled(group, key) || self.rosters.is_here(group, key);
-        is_early || (is_member && !people.has_statement(key))
+        is_early || (self.member(group, key).can_read() && !people.has_statement(key))
     }
 
     /// Returns a message as the user sees it, if at all. The store reports what an amendment changes.

@@ -9,8 +9,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use decury::base::id::{GroupId, GroupName};
+use decury::base::id::{GroupId, GroupName, UserName};
 use decury::identity::UserKey;
+use decury_model::groups::roster::RosterEntry;
 
 use super::Core;
 
@@ -53,6 +54,16 @@ pub(crate) enum Access {
     Unknown,
 }
 
+impl Belonging {
+    /// Whether the user is in the group or has been, and no one has shut her out.
+    pub(crate) fn is_listed(self) -> bool {
+        match self {
+            Belonging::Left | Belonging::Expected | Belonging::Known => true,
+            Belonging::Retired | Belonging::Removed | Belonging::Unheard => false,
+        }
+    }
+}
+
 impl Member {
     pub(crate) fn is_expected(self) -> bool {
         self.belonging == Belonging::Expected
@@ -63,16 +74,8 @@ impl Member {
         self.is_expected() && !self.is_here
     }
 
-    /// Whether the user is in the group or has been, and no one has shut her out.
-    pub(crate) fn is_listed(self) -> bool {
-        match self.belonging {
-            Belonging::Left | Belonging::Expected | Belonging::Known => true,
-            Belonging::Retired | Belonging::Removed | Belonging::Unheard => false,
-        }
-    }
-
     /// Whether the user is sure to get none of the group's messages any more.
-    pub(crate) fn is_out(self) -> bool {
+    fn is_out(self) -> bool {
         match self.belonging {
             Belonging::Removed | Belonging::Left => true,
             Belonging::Unheard => self.access == Access::Excluded,
@@ -127,7 +130,7 @@ impl PublishedFacts {
         &self.of(group).earlier
     }
 
-    pub(super) fn of(&self, group: GroupName) -> &Published {
+    fn of(&self, group: GroupName) -> &Published {
         static NOTHING: Published = Published {
             earlier: Vec::new(),
             entitled: BTreeSet::new(),
@@ -142,19 +145,9 @@ impl PublishedFacts {
 impl Core {
     pub(crate) fn member(&self, group: GroupName, key: UserKey) -> Member {
         let facts = self.published.of(group);
-        let is_here = self.rosters.is_here(group, key);
-        let belonging = if self.people.is_retired(key) {
-            Belonging::Retired
-        } else if facts.removed.contains(&key) {
-            Belonging::Removed
-        } else if facts.departed.contains(&key) && !is_here {
-            Belonging::Left
-        } else {
-            match self.rosters.get(group, key) {
-                Some(entry) if entry.has_left => Belonging::Known,
-                Some(_) => Belonging::Expected,
-                None => Belonging::Unheard,
-            }
+        let belonging = match self.people.is_retired(key) {
+            true => Belonging::Retired,
+            false => self.belonging_unless_retired(group, key),
         };
         let access = if !self.secrets.contains(group) {
             Access::Open
@@ -165,27 +158,66 @@ impl Core {
         } else {
             Access::Excluded
         };
-        Member { belonging, access, is_here }
+        Member { belonging, access, is_here: self.rosters.is_here(group, key) }
     }
 
-    /// Asserts that the roster's entries and [`Core::member`] give the same answers.
-    pub(crate) fn assert_agreement(&self) {
-        for group in self.rosters.groups() {
-            let facts = self.published.of(group);
-            let listed = self.rosters.entries(group).map(|(key, _)| key);
-            let named = facts.entitled.iter().chain(&facts.removed).chain(&facts.departed).copied();
-            for key in listed.chain(named).filter(|key| *key != self.me) {
-                let (member, entry) = (self.member(group, key), self.rosters.get(group, key));
-                let is_expected = entry.is_some_and(|entry| !entry.has_left);
-                let is_entitled = self.is_entitled(group, key);
-                assert_eq!(member.is_expected(), is_expected, "{member:?}");
-                assert_eq!(member.is_away(), is_expected && !member.is_here, "{member:?}");
-                assert!(member.is_listed() || entry.is_none(), "{member:?} has an entry");
-                assert_eq!(member.access == Access::Entitled, is_entitled, "{member:?}");
-                assert_eq!(member.can_read(), is_entitled || member.is_here, "{member:?}");
-                assert!(!member.is_out() || !is_expected, "{member:?}");
-            }
+    /// Returns how a key would belong to a group if it were not retired. Its entries last until its successor has inherited them.
+    pub(crate) fn belonging_unless_retired(&self, group: GroupName, key: UserKey) -> Belonging {
+        let facts = self.published.of(group);
+        if facts.removed.contains(&key) {
+            return Belonging::Removed;
         }
+        if facts.departed.contains(&key) && !self.rosters.is_here(group, key) {
+            return Belonging::Left;
+        }
+        match self.rosters.get(group, key) {
+            Some(entry) if entry.has_left => Belonging::Known,
+            Some(_) => Belonging::Expected,
+            None => Belonging::Unheard,
+        }
+    }
+
+    /// Whether the user with this handle is sure to get none of a group's messages any more.
+    pub(crate) fn is_out(&self, group: GroupName, user: UserName) -> bool {
+        self.people.key(user).is_some_and(|key| key != self.me && self.member(group, key).is_out())
+    }
+
+    /// Returns the entries of a group's roster whose members pass a test.
+    pub(crate) fn members(
+        &self,
+        group: GroupName,
+        test: fn(Member) -> bool,
+    ) -> impl Iterator<Item = (UserKey, RosterEntry)> {
+        self.rosters.entries(group).filter(move |(key, _)| test(self.member(group, *key)))
+    }
+
+    /// Returns the users who are expected back in any group.
+    pub(crate) fn expected(&self) -> BTreeSet<UserKey> {
+        let members = self.rosters.groups().flat_map(|group| self.members(group, Member::is_expected));
+        members.map(|(key, _)| key).collect()
+    }
+
+    /// Returns the users whose access to a group is [`Access::Entitled`].
+    pub(crate) fn entitled(&self, group: GroupName) -> impl Iterator<Item = UserKey> {
+        self.published.of(group).entitled.iter().copied()
+    }
+
+    /// Returns the groups that list a key.
+    pub(crate) fn groups_of(&self, key: UserKey) -> impl Iterator<Item = GroupName> {
+        self.rosters.groups().filter(move |&group| self.member(group, key).belonging.is_listed())
+    }
+
+    /// Whether any group lists a key.
+    pub(crate) fn shares_a_group(&self, key: UserKey) -> bool {
+        self.groups_of(key).next().is_some()
+    }
+
+    /// Returns the users who are in a group with this key, or were until it was retired just now.
+    pub(crate) fn companions(&self, key: UserKey) -> BTreeSet<UserKey> {
+        let shared =
+            self.rosters.groups().filter(|&group| self.belonging_unless_retired(group, key).is_listed());
+        let others = shared.flat_map(|group| self.rosters.entries(group));
+        others.map(|(other, _)| other).filter(|other| *other != key).collect()
     }
 
     /// Whether a profile or a group says that a key is a visitor's.
@@ -194,14 +226,33 @@ impl Core {
             || self.published.0.values().any(|group| group.visitors.contains(&key))
     }
 
-    /// Whether a user has a secret group's present key, or was promised it.
-    pub(crate) fn is_entitled(&self, group: GroupName, user: UserKey) -> bool {
-        self.published.of(group).entitled.contains(&user)
+    /// Returns the users whom a group must neither hear nor answer.
+    ///
+    /// These are the retired keys. While one of them has a secret group's key, a thief could also enter with its successor.
+    /// And they are the users who have left, unless a program of theirs could not say that they are back.
+    pub(crate) fn shunned(&self, group: GroupName) -> BTreeSet<UserKey> {
+        let people = &self.people;
+        let mut shunned = people.retired().clone();
+        for &key in people.retired() {
+            if self.rosters.is_tolerated(group, key) && !people.has_statement(key) {
+                shunned.remove(&key);
+            } else if self.member(group, key).access == Access::Entitled && people.has_statement(key) {
+                shunned.extend(people.successors(key));
+            }
+        }
+        for &key in &self.published.of(group).departed {
+            let can_answer = self.endpoint.nodes_of(key).iter().all(|it| self.is_messenger(it.incarnation));
+            if can_answer && !self.rosters.is_here(group, key) {
+                shunned.insert(key);
+            }
+        }
+        shunned.remove(&self.me);
+        shunned
     }
 
-    /// Returns the users who have left, unless one of their computers is still in the view.
-    pub(super) fn departed(&self, group: GroupName) -> impl Iterator<Item = UserKey> {
-        let departed = self.published.of(group).departed.iter().copied();
-        departed.filter(move |key| !self.rosters.is_here(group, *key))
+    /// Whether such a user is in a group's view.
+    pub(crate) fn has_shunned_member(&self, group: GroupName) -> bool {
+        !self.people.retired().is_empty()
+            && self.shunned(group).into_iter().any(|key| self.rosters.is_here(group, key))
     }
 }

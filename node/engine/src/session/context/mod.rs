@@ -69,7 +69,7 @@ pub(crate) use group_states::{GroupState, JoinIntent, Leave, select};
 use journal::Journal;
 use letter_keys::LetterKeys;
 pub(crate) use listing::Listing;
-pub(crate) use member::Published;
+pub(crate) use member::{Access, Belonging, Member, Published};
 pub(crate) use own_nodes::OwnNode;
 pub(crate) use part::{Answer, Asker, Effect, Label, Part, Recall, Whereabouts};
 pub use phase::Ending;

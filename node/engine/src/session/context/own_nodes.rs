@@ -70,7 +70,7 @@ impl Core {
     pub(crate) fn sight_peers(&mut self) {
         let mut peers = Vec::new();
         for its in Vec::from_iter(self.endpoint.certificates().copied()) {
-            if !self.rosters.lists(its.user) {
+            if !self.shares_a_group(its.user) {
                 self.meet_absent(self.people.name_of(its.name, its.user));
             }
             // A guest has another key at each start, and its former node is no second person.

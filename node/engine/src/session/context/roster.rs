@@ -18,7 +18,7 @@ use decury_model::records::journal_record::StoredGroup;
 use decury_model::{AccountNotice, Chat, JournalRecord, Login, Notice, Restored, Ticket};
 
 use super::sort_times::SortTimes;
-use super::{Core, Effect};
+use super::{Access, Belonging, Core, Effect, Member};
 use crate::session::people::People;
 
 /// The interval at which the store learns who is still here, in case this node crashes.
@@ -162,7 +162,7 @@ impl Rosters {
     }
 
     /// Whether other members have brought such a key into a later view. They don't know better, and this node cannot keep it out alone.
-    fn is_tolerated(&self, group: GroupName, key: UserKey) -> bool {
+    pub(super) fn is_tolerated(&self, group: GroupName, key: UserKey) -> bool {
         let avoided = self.0.get(&group).and_then(|known| known.avoided.get(&key));
         self.is_here(group, key)
             && avoided.is_some_and(|id| self.view(group).is_some_and(|view| view.id != *id))
@@ -176,31 +176,9 @@ impl Rosters {
         self.0.get(&group).map(|known| known.order)
     }
 
-    /// Returns the users who are in a group with the one who has this key.
-    pub(crate) fn companions(&self, key: UserKey) -> BTreeSet<UserKey> {
-        let shared = self.0.values().filter(|known| known.entries.contains_key(&key));
-        shared.flat_map(|known| known.entries.keys().copied()).filter(|other| *other != key).collect()
-    }
-
-    /// Whether the user with this key is in any roster.
-    pub(crate) fn lists(&self, key: UserKey) -> bool {
-        self.0.values().any(|known| known.entries.contains_key(&key))
-    }
-
-    /// Returns the groups in whose rosters the user with this key is.
-    pub(crate) fn groups_of(&self, key: UserKey) -> impl Iterator<Item = GroupName> {
-        self.0.iter().filter(move |(_, known)| known.entries.contains_key(&key)).map(|(group, _)| *group)
-    }
-
-    /// Returns that user's login name.
+    /// Returns the login name of a user who is in any roster.
     pub(crate) fn name_of(&self, key: UserKey) -> Option<Login> {
         self.0.values().find_map(|known| Some(known.entries.get(&key)?.name))
-    }
-
-    /// Returns the users of all rosters who are expected back.
-    pub(crate) fn expected(&self) -> BTreeSet<UserKey> {
-        let entries = self.0.values().flat_map(|known| &known.entries);
-        entries.filter(|(_, entry)| !entry.has_left).map(|(key, _)| *key).collect()
     }
 
     pub(crate) fn entries(&self, group: GroupName) -> impl Iterator<Item = (UserKey, RosterEntry)> {
@@ -220,7 +198,7 @@ impl Rosters {
         self.0.get(&group)?.view.as_ref()
     }
 
-    pub(crate) fn is_here(&self, group: GroupName, key: UserKey) -> bool {
+    pub(super) fn is_here(&self, group: GroupName, key: UserKey) -> bool {
         self.view(group).is_some_and(|view| view.users.contains_key(&key))
     }
 
@@ -236,33 +214,6 @@ impl Core {
         self.rosters.0.contains_key(&group)
     }
 
-    /// Returns the users whom a group must neither hear nor answer.
-    ///
-    /// These are the retired keys. While one of them has a secret group's key, a thief could also enter with its successor.
-    /// And they are the users who have left, unless a program of theirs could not say that they are back.
-    pub(crate) fn shunned(&self, group: GroupName) -> BTreeSet<UserKey> {
-        let people = &self.people;
-        let mut shunned = people.retired().clone();
-        for &key in people.retired() {
-            if self.rosters.is_tolerated(group, key) && !people.has_statement(key) {
-                shunned.remove(&key);
-            } else if self.is_entitled(group, key) && people.has_statement(key) {
-                shunned.extend(people.successors(key));
-            }
-        }
-        let can_answer =
-            |key: &UserKey| self.endpoint.nodes_of(*key).iter().all(|it| self.is_messenger(it.incarnation));
-        shunned.extend(self.departed(group).filter(can_answer));
-        shunned.remove(&self.me);
-        shunned
-    }
-
-    /// Whether such a user is in a group's view.
-    pub(crate) fn has_shunned_member(&self, group: GroupName) -> bool {
-        !self.people.retired().is_empty()
-            && self.shunned(group).into_iter().any(|key| self.rosters.is_here(group, key))
-    }
-
     /// Changes, adds or removes an entry. A full table takes a new one only in the place of one with a lower rank.
     pub(super) fn set_entry(&mut self, group: GroupName, key: UserKey, mut entry: Option<RosterEntry>) {
         debug_assert!(key != self.me);
@@ -271,7 +222,7 @@ impl Core {
             if self.people.is_retired(key) {
                 return;
             }
-            entry.has_left |= self.departed(group).any(|departed| departed == key);
+            entry.has_left |= self.member(group, key).belonging == Belonging::Left;
             entry.met = before.map_or(self.time_of_day(), |before| before.met);
         }
         if before == entry
@@ -503,7 +454,10 @@ impl Core {
         let me = self.me;
         for &(key, told) in theirs.iter().filter(|(key, _)| ![me, member].contains(key)) {
             // A member who has missed a removal may take the removed user's next key for a successor.
-            let is_outsider = member != me && self.secrets.contains(group) && !self.is_entitled(group, key);
+            let is_outsider = match self.member(group, key).access {
+                Access::Open | Access::Entitled => false,
+                Access::Excluded | Access::Unknown => member != me,
+            };
             if is_outsider && told.has_left && self.rosters.get(group, key).is_none() {
                 continue;
             }
@@ -594,20 +548,27 @@ impl Core {
     }
 
     /// Ends the entries of these users. One who is invited again is a newcomer.
-    pub(crate) fn strike_off(&mut self, group: GroupName, is_out: impl Fn(&UserKey) -> bool) {
-        let keys: Vec<UserKey> = self.rosters.entries(group).map(|(key, _)| key).filter(is_out).collect();
-        for key in keys {
+    pub(crate) fn strike_off(&mut self, group: GroupName, is_out: impl Fn(UserKey, Member) -> bool) {
+        let keys = self.rosters.entries(group).map(|(key, _)| key);
+        for key in Vec::from_iter(keys.filter(|&key| is_out(key, self.member(group, key)))) {
             self.set_entry(group, key, None);
         }
     }
 
+    /// Takes removed users off the roster again. The last view under the old key, or a member who has missed the news, brings them back.
+    pub(crate) fn strike_off_removed(&mut self, group: GroupName) {
+        self.strike_off(group, |_, member| member.belonging == Belonging::Removed && !member.is_here);
+    }
+
     /// Makes a member known whom the user names, and has never met.
     pub(crate) fn meet_absent(&mut self, user: UserName) {
-        let mut entries = self.rosters.0.values().flat_map(|known| &known.entries);
-        if self.people.key(user).is_none()
-            && let Some((&key, _)) =
-                entries.find(|(key, entry)| self.people.name_of(entry.name, **key) == user && !entry.has_left)
-        {
+        if self.people.key(user).is_some() {
+            return;
+        }
+        let mut expected = self.rosters.groups().flat_map(|group| self.members(group, Member::is_expected));
+        let found = expected.find(|(key, entry)| self.people.name_of(entry.name, *key) == user);
+        drop(expected);
+        if let Some((key, _)) = found {
             self.update_people(|people| people.know(user, key));
         }
     }
@@ -618,24 +579,6 @@ impl Core {
             self.meet_absent(user);
             self.push(Effect::ShareFacts);
         }
-    }
-
-    /// Whether a user has left a group or was removed from it, and so gets none of its messages any more.
-    pub(crate) fn has_gone(&self, group: GroupName, user: UserName) -> bool {
-        let Some(key) = self.people.key(user).filter(|key| *key != self.me) else { return false };
-        // The messages for a retired key wait for its successor.
-        let is_removed = self.secrets.contains(group)
-            && !self.is_entitled(group, key)
-            && !self.people.is_retired(key)
-            && self.rosters.get(group, key).is_none();
-        is_removed || self.departed(group).any(|departed| departed == key)
-    }
-
-    /// Whether the user with this name is expected back.
-    pub(crate) fn is_expected(&self, group: GroupName, user: UserName) -> bool {
-        self.rosters
-            .entries(group)
-            .any(|(key, entry)| !entry.has_left && self.people.name_of(entry.name, key) == user)
     }
 
     /// Returns the members who are with none of the user's computers, by name.
@@ -651,9 +594,8 @@ impl Core {
     fn absent(&self, group: GroupName, except: &BTreeSet<UserKey>) -> Vec<AwayMember> {
         let today = self.time_of_day();
         let mut away = Vec::new();
-        for (key, entry) in self.rosters.entries(group) {
-            let is_here = self.rosters.is_here(group, key) || except.contains(&key);
-            if !entry.has_left && !is_here {
+        for (key, entry) in self.members(group, Member::is_away) {
+            if !except.contains(&key) {
                 away.push(AwayMember {
                     name: self.people.name_of(entry.name, key),
                     last_seen: if entry.seen > today { today - today % MINUTE } else { entry.seen },

@@ -118,7 +118,7 @@ impl Core {
     /// Asks the members in reach about each secluded group. They may not announce it either.
     pub(crate) fn look_for_known_members(&mut self) {
         for &group in &self.seclusion.secluded {
-            let absent = self.rosters.entries(group).filter(|(key, _)| !self.rosters.is_here(group, *key));
+            let absent = self.members(group, |member| !member.is_here);
             let nodes =
                 absent.map(|(key, _)| key).chain([self.me]).flat_map(|key| self.endpoint.nodes_of(key));
             let contacts = Vec::from_iter(
@@ -130,7 +130,7 @@ impl Core {
 
     /// Whether this node may take a peer's word that it is in a group.
     pub(super) fn may_approach(&self, group: GroupName, node: Incarnation) -> bool {
-        let is_known = |key| key == self.me || self.rosters.get(group, key).is_some();
+        let is_known = |key| key == self.me || self.member(group, key).belonging.is_listed();
         !self.seclusion.secluded.contains(&group)
             || self.endpoint.certificate(node).is_some_and(|its| is_known(its.user))
     }

@@ -54,7 +54,7 @@ impl Core {
             let own = self.known_ids(*group);
             own.first().is_some_and(|id| ids.contains(id)) || ids.first().is_some_and(|id| own.contains(id))
         };
-        self.rosters.groups_of(member).find(is_meant)
+        self.groups_of(member).find(is_meant)
     }
 
     /// Gives a group a new key. Following it precedes all other effects, so that nothing more is sent under the old one.

@@ -68,7 +68,7 @@ impl Strangers {
 
 impl Core {
     fn is_stranger(&self, user: UserName) -> bool {
-        let is_member = self.people.key(user).is_some_and(|key| self.rosters.lists(key));
+        let is_member = self.people.key(user).is_some_and(|key| self.shares_a_group(key));
         !is_member && !self.strangers.answered.contains(&user) && !self.people.is_verified(user)
     }
 

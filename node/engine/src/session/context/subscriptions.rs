@@ -6,7 +6,7 @@ use decury::base::id::{GroupName, UserName};
 use decury_model::groups::roster::RosterEntry;
 use decury_model::{AccountNotice, JournalRecord, Login, Subscription, Ticket};
 
-use super::Core;
+use super::{Access, Core};
 
 impl Core {
     /// Returns a user's subscription, which may be that of this node's user.
@@ -38,17 +38,27 @@ impl Core {
 
     /// Whether a subscription is known to be that of a user with the group's present key, if the group has one.
     pub(crate) fn vouches_for(&self, group: GroupName, subscription: Subscription) -> bool {
-        let Some(id) = self.secrets.present_id(group) else { return true };
-        subscription.ticket.is_for(id) || self.is_entitled(group, subscription.key)
+        let names_present_key =
+            self.secrets.present_id(group).is_some_and(|id| subscription.ticket.is_for(id));
+        match self.member(group, subscription.key).access {
+            Access::Open | Access::Entitled => true,
+            Access::Excluded | Access::Unknown => names_present_key,
+        }
     }
 
     /// Returns a subscription as it holds under the group's present key, unless its user may not have that key.
-    fn renewed(&self, group: GroupName, Subscription { key, ticket }: Subscription) -> Option<Subscription> {
-        match self.secrets.present_id(group) {
-            Some(id) if !self.published.earlier_ids(group).is_empty() => {
-                self.is_entitled(group, key).then(|| Subscription { key, ticket: ticket.under(id) })
+    fn renewed(
+        &self,
+        group: GroupName,
+        subscription @ Subscription { key, ticket }: Subscription,
+    ) -> Option<Subscription> {
+        let has_new_key = !self.published.earlier_ids(group).is_empty();
+        match self.member(group, key).access {
+            Access::Entitled if has_new_key => {
+                Some(Subscription { key, ticket: ticket.under(self.secrets.present_id(group)?) })
             }
-            _ => Some(Subscription { key, ticket }),
+            Access::Open | Access::Entitled | Access::Unknown => Some(subscription),
+            Access::Excluded => None,
         }
     }
 

@@ -94,7 +94,7 @@ impl Core {
             }
             // While another computer of the user is in the group, this one gets no cards, and its note may be outdated.
             let is_with_other = |group| self.company_elsewhere(group).any(|member| member == key);
-            if !self.rosters.groups_of(key).any(is_with_other) {
+            if !self.groups_of(key).any(is_with_other) {
                 seen.insert(user, at);
             }
         }

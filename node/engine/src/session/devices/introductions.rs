@@ -47,7 +47,7 @@ impl Introductions {
         let mut seen = BTreeSet::new();
         let repeated = core.endpoint.certificates().map(|its| its.user).filter(|user| !seen.insert(*user));
         let mut former = std::mem::take(&mut self.0);
-        for user in BTreeSet::from_iter(repeated.filter(|user| core.rosters.lists(*user))) {
+        for user in BTreeSet::from_iter(repeated.filter(|user| core.shares_a_group(*user))) {
             let nodes = BTreeSet::from_iter(computers(core, user).iter().map(|node| node.incarnation));
             if nodes.len() > 1 {
                 let known = former.remove(&user).filter(|known| known.nodes == nodes);
@@ -63,7 +63,7 @@ impl Introductions {
     /// Looks for another computer of the user by way of the member who has introduced it.
     pub(crate) fn handle_datagram(core: &mut Core, datagram: &ReceivedDatagram) {
         let is_listed =
-            core.endpoint.certificate(datagram.from).is_some_and(|its| core.rosters.lists(its.user));
+            core.endpoint.certificate(datagram.from).is_some_and(|its| core.shares_a_group(its.user));
         // A member who has joined while this computer was off is in no roster, until the other computer says so.
         let is_member = is_listed || core.endpoint.may_take_part(datagram.from);
         let other = datagram.payload.get(1..).and_then(|bytes| postcard::from_bytes(bytes).ok());

@@ -12,7 +12,7 @@ use decury_tracker::client::QuestionFailure;
 
 use super::roster::SECOND;
 use super::{Facts, KnownGroup, reader};
-use crate::session::context::{Core, Effect};
+use crate::session::context::{Access, Core, Effect};
 use crate::session::mail::Outbox;
 
 /// The number of notes that wait for a view.
@@ -30,7 +30,7 @@ impl KnownGroup {
     pub(super) fn note(&self, core: &Core, group: GroupName, id: GroupId) -> Note {
         let mut facts = self.stored.facts.clone();
         let seen = |&key: &UserKey| {
-            let is_here = key == core.me || core.rosters.is_here(group, key);
+            let is_here = key == core.me || core.member(group, key).is_here;
             let seen = if is_here { core.time_of_day() } else { core.rosters.get(group, key)?.seen };
             Some((key, seen / SECOND))
         };
@@ -70,17 +70,17 @@ impl Facts {
                 users.extend(core.users_in_reach());
             }
             known.read_cards(core, group, &users);
-            let entitled = if has_new_key { known.entitled() } else { BTreeSet::new() };
             known.told.retain(|node, _| core.endpoint.card(*node).is_some());
             known.told_removed.retain(|node, _| core.endpoint.card(*node).is_some());
             let mut readers = Vec::new();
             for user in users {
                 let Some((node, key)) = reader(core, user) else { continue };
                 let is_trusted = || known.present.contains(&node.incarnation) || !known.is_exposed(core, key);
-                if is_member(node.incarnation) || (entitled.contains(&key) && is_trusted()) {
+                let needs_key = has_new_key && core.member(group, key).access == Access::Entitled;
+                if is_member(node.incarnation) || (needs_key && is_trusted()) {
                     readers.push((user, node));
                 } else {
-                    known.repeat_removal(core, user, &node, key);
+                    known.repeat_removal(core, group, user, &node, key);
                 }
             }
             readers.extend(core.devices.nodes.values().map(|own| (own.node.name, own.node.clone())));
@@ -112,10 +112,12 @@ impl Facts {
     pub(crate) fn post(&mut self, core: &mut Core, outbox: &mut Outbox) {
         for (&group, known) in &self.groups {
             let Some(id) = core.secrets.present_id(group).filter(|_| core.is_signed_in()) else { continue };
-            let entitled = known.entitled();
             let gone = known.stored.facts.charter.iter().flat_map(|charter| charter.gone());
             let statements = Vec::from_iter(gone.filter_map(|key| core.people.statement_about(key)));
-            for (&key, &name) in known.stored.unposted.iter().filter(|(key, _)| entitled.contains(key)) {
+            for (&key, &name) in &known.stored.unposted {
+                if core.member(group, key).access != Access::Entitled {
+                    continue;
+                }
                 let name = core.people.name_of(name, key);
                 // Whoever found the new key first would take a retirement for a removal.
                 for &statement in &statements {
@@ -177,7 +179,7 @@ impl Facts {
         known.merge_names(core, group, facts);
         if core.secrets.contains(group) {
             known.enrol_theirs(core, group, facts, |_| true);
-            known.merge_visits(core, facts, &BTreeSet::new());
+            known.merge_visits(core, group, facts, &BTreeSet::new());
             known.prune_details();
             known.succeed(facts.earlier.iter().copied().filter(|earlier| earlier != id));
         }

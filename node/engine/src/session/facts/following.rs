@@ -16,7 +16,7 @@ use decury_model::payload::note::Note;
 use decury_model::{ErrorCode, MembershipNotice, PeopleNotice, Sentence, english, sentence};
 
 use super::{Facts, KnownGroup};
-use crate::session::context::{Core, DAY, Effect};
+use crate::session::context::{Belonging, Core, DAY, Effect};
 
 /// How long all admins must have been away before an unattended node follows one person alone.
 const ORPHANED_AFTER: u64 = 7 * DAY;
@@ -30,6 +30,13 @@ pub(crate) struct Move {
     pub(crate) invited: Option<Invited>,
 }
 
+/// Whether an offer also goes to a user of whose removal its founder has not heard.
+fn invites_removed(core: &Core, group: GroupName, terms: &Terms) -> bool {
+    let is_removed = |key| core.belonging_unless_retired(group, key) == Belonging::Removed;
+    core.rosters.id(group).is_some_and(|id| !terms.ids.contains(&id))
+        && terms.invited.iter().any(|(key, _)| is_removed(*key))
+}
+
 impl KnownGroup {
     /// Returns the members who invite the user to continuations, each with that group's key.
     fn offers(&self) -> impl Iterator<Item = (UserKey, GroupKey)> {
@@ -39,12 +46,11 @@ impl KnownGroup {
     /// Returns the time of day from which the group counts as having no admin.
     fn orphaned_at(&self, core: &Core, group: GroupName) -> u64 {
         let Some(charter) = &self.stored.facts.charter else { return 0 };
-        // Any member could say that an admin has left.
-        let has_left = |key: &UserKey| self.stored.presences.get(key).is_some_and(|presence| !presence.is_in);
-        let admins =
-            core.rosters.entries(group).filter(|(key, _)| !has_left(key) && charter.may_remove(*key));
+        // Any member could say that an admin has left, so only her own word counts.
+        let members = core.members(group, |member| member.belonging != Belonging::Left);
+        let admins = members.filter(|(key, _)| charter.may_remove(*key));
         let seen =
-            admins.map(|(key, entry)| if core.rosters.is_here(group, key) { u64::MAX } else { entry.seen });
+            admins.map(|(key, entry)| if core.member(group, key).is_here { u64::MAX } else { entry.seen });
         seen.max().map_or(0, |seen| seen.saturating_add(ORPHANED_AFTER))
     }
 
@@ -74,7 +80,7 @@ impl KnownGroup {
             let is_heir = founder.is_some_and(|founder| people.has_replaced(*by, founder)) && is_verified;
             let has_followed = founder == Some(*by) && self.stored.predecessor.is_some() && terms.is_some();
             match terms {
-                Some(terms) if terms.is_wanted => !self.invites_removed(core, group, terms),
+                Some(terms) if terms.is_wanted => !invites_removed(core, group, terms),
                 _ => {
                     is_heir
                         || has_followed
@@ -83,13 +89,6 @@ impl KnownGroup {
             }
         };
         self.offers().map(|(by, _)| by).find(is_due)
-    }
-
-    /// Whether an offer also goes to a user of whose removal its founder has not heard.
-    fn invites_removed(&self, core: &Core, group: GroupName, terms: &Terms) -> bool {
-        let outside = self.outside();
-        core.rosters.id(group).is_some_and(|id| !terms.ids.contains(&id))
-            && terms.invited.iter().any(|(key, _)| outside.contains(key))
     }
 
     /// Tells the founder of a continuation all that it may not know.
@@ -119,7 +118,7 @@ impl KnownGroup {
             return Some(MembershipNotice::LeftBehind(group, user));
         }
         let terms = self.stored.terms.get(&by);
-        if terms.is_some_and(|terms| terms.is_wanted && self.invites_removed(core, group, terms)) {
+        if terms.is_some_and(|terms| terms.is_wanted && invites_removed(core, group, terms)) {
             return Some(MembershipNotice::FollowWaits(group, user));
         }
         // The question about a new key comes first.
@@ -294,7 +293,7 @@ impl Facts {
         };
         known.hand_facts_over(core, group, by);
         let (terms, founder) = (known.stored.terms.get(&by).cloned(), core.people.name_of(entry.name, by));
-        if let Some(terms) = terms.clone().filter(|terms| known.invites_removed(core, group, terms)) {
+        if let Some(terms) = terms.clone().filter(|terms| invites_removed(core, group, terms)) {
             known.stored.terms.insert(by, Terms { is_wanted: true, ..terms });
             known.save(core, group);
             return core.report_change(re, MembershipNotice::FollowWaits(group, founder));

@@ -10,7 +10,7 @@ use decury_model::groups::handover::{Founding, Handover};
 use decury_model::payload::note::Note;
 
 use super::{Facts, KnownGroup, Request};
-use crate::session::context::{Core, Effect};
+use crate::session::context::{Access, Core, Effect};
 
 impl KnownGroup {
     /// Offers the continuation to a member. One who is new to this computer must first learn whose key this is.
@@ -35,7 +35,7 @@ impl Facts {
         for (&group, known) in &self.groups {
             let has_this_key = known.stored.facts.charter.as_ref().is_some_and(|it| it.blank() == founded);
             // The user may have been removed since the first offer.
-            let is_still_invited = known.entitled().contains(&key);
+            let is_still_invited = core.member(group, key).access == Access::Entitled;
             if has_this_key && is_still_invited {
                 known.send_offer(core, group, user.into(), key);
             }
@@ -50,14 +50,14 @@ impl Facts {
         let is_meant = |(group, known): &(&GroupName, &mut KnownGroup)| {
             let is_own_continuation = known.stored.founding.is_some();
             // A stranger must not say who belongs to the group.
-            let is_from_member = known.entitled().contains(&from);
+            let is_from_member = core.member(**group, from).access == Access::Entitled;
             let answers_its_offer = core.known_ids(**group).contains(&handover.offer);
             is_own_continuation && is_from_member && answers_its_offer
         };
         let Some((&group, known)) = self.groups.iter_mut().find(is_meant) else {
             return log::info!("dropped a handover: it is for no continuation of this user");
         };
-        let entitled = known.entitled();
+        let entitled = BTreeSet::from_iter(core.entitled(group));
         let Some(founding) = &mut known.stored.founding else { return };
 
         // 1. Learn of removals. Once a member has arrived, the charter of the continuation itself counts.

@@ -5,7 +5,7 @@ use decury::identity::UserKey;
 use decury_model::{KeyNotice, Login};
 
 use super::{Facts, KnownGroup};
-use crate::session::context::{Core, Effect};
+use crate::session::context::{Access, Belonging, Core, Effect};
 
 /// The number of answers that wait for a common group, or for a removal.
 const HEARSAY_MAX: usize = 32;
@@ -53,7 +53,7 @@ impl Facts {
         } else if core.config.host == Some(by) {
             // A visitor's host can read and write all of its messages, so the host's word adds no risk.
             said.adopt(core);
-        } else if new == core.me || (core.is_unattended() && self.is_admin_over(by, old)) {
+        } else if new == core.me || (core.is_unattended() && self.is_admin_over(core, by, old)) {
             self.hearsay.retain(|other| (other.by, other.new) != (by, new));
             self.hearsay.truncate(HEARSAY_MAX - 1);
             self.hearsay.push_front(said);
@@ -69,7 +69,8 @@ impl Facts {
             core.update_people(|people| people.end_refusal(from, by));
         } else if new == core.me {
             core.update_people(|people| people.end_mistake(by, old));
-        } else if core.config.host == Some(by) || (core.is_unattended() && self.is_admin_over(by, old)) {
+        } else if core.config.host == Some(by) || (core.is_unattended() && self.is_admin_over(core, by, old))
+        {
             let latest = core.latest_time();
             core.update_people(|people| people.recant_after(name, old, new, latest));
         }
@@ -84,18 +85,20 @@ impl Facts {
     }
 
     /// Whether a user may remove members from a group of this node in which this key is, or has been.
-    fn is_admin_over(&self, admin: UserKey, key: UserKey) -> bool {
-        self.groups.values().any(|known| {
-            let charter = known.stored.facts.charter.as_ref().filter(|charter| charter.may_remove(admin));
-            charter.is_some_and(|charter| known.entitled().contains(&key) || charter.gone().contains(&key))
+    fn is_admin_over(&self, core: &Core, admin: UserKey, key: UserKey) -> bool {
+        self.groups.iter().any(|(&group, known)| {
+            let is_admin = known.stored.facts.charter.as_ref().is_some_and(|it| it.may_remove(admin));
+            is_admin
+                && (core.member(group, key).access == Access::Entitled
+                    || core.belonging_unless_retired(group, key) == Belonging::Removed)
         })
     }
 
     pub(super) fn apply_hearsay(&mut self, core: &mut Core) {
-        let is_back = |key: &UserKey| {
-            let mut groups = self.groups.values();
-            groups.clone().any(|known| known.entitled().contains(key))
-                && !groups.any(|known| known.outside().contains(key))
+        let is_back = |&key: &UserKey| {
+            let groups = || self.groups.keys().copied();
+            groups().any(|group| core.member(group, key).access == Access::Entitled)
+                && groups().all(|group| core.belonging_unless_retired(group, key) != Belonging::Removed)
         };
         for key in Vec::from_iter(core.people.replaced_keys().filter(is_back)) {
             core.update_people(|people| people.forget_replacement(key));
@@ -113,11 +116,7 @@ impl Facts {
 
     /// Whether a key has no place left to lose. An unattended node takes an admin's word only then.
     fn is_shut_out(&self, core: &Core, key: UserKey) -> bool {
-        let is_member = self
-            .groups
-            .iter()
-            .any(|(&group, known)| known.entitled().contains(&key) || core.rosters.is_here(group, key));
-        core.people.is_retired(key) || !is_member
+        core.people.is_retired(key) || !self.groups.keys().any(|&group| core.member(group, key).can_read())
     }
 
     /// Asks the user about a key that someone takes for their former one. Only they know.
@@ -131,7 +130,8 @@ impl Facts {
             let facts = &known.stored.facts;
             let is_founder = facts.charter.as_ref().is_some_and(|charter| charter.founder() == old)
                 && facts.roster.get(&old) == Some(&me.into());
-            if !is_founder || !core.people.is_undecided(old) || !known.entitled().contains(&by) {
+            let is_from_member = core.member(group, by).access == Access::Entitled;
+            if !is_founder || !core.people.is_undecided(old) || !is_from_member {
                 continue;
             }
             // The question about the founder has the same answers.

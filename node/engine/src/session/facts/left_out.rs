@@ -6,27 +6,28 @@ use decury::base::id::{GroupName, UserName};
 use decury::identity::UserKey;
 use decury_model::{Login, PeopleNotice};
 
-use super::{Facts, KnownGroup};
-use crate::session::context::{Core, Effect};
+use super::{Facts, KnownGroup, retired_inside};
+use crate::session::context::{Access, Belonging, Core, Effect, Member};
 
 impl KnownGroup {
     /// Returns the members who are neither removed nor promised the key, if this node's user may decide about them.
     pub(super) fn left_out(&self, core: &Core, group: GroupName) -> Vec<(UserKey, Login)> {
         let charter = self.stored.facts.charter.as_ref();
         let Some(charter) = charter.filter(|it| it.may_remove(core.me)) else { return Vec::new() };
-        let overlooked =
-            core.rosters.entries(group).filter(|(_, entry)| !entry.has_left && charter.key().is_some());
+        // Under its first key, a group has overlooked no one.
+        let has_new_key = charter.key().is_some();
+        let overlooked = has_new_key.then(|| core.members(group, Member::is_expected)).into_iter().flatten();
         let latecomers =
             self.stored.founding.iter().flat_map(|it| &it.latecomers).map(|(key, entry)| (*key, *entry));
         let mut members =
             BTreeMap::from_iter(overlooked.chain(latecomers).map(|(key, entry)| (key, entry.name)));
-        if !members.is_empty() {
-            let (decided, people) = (&self.entitled() | &self.with_visitors(charter.gone()), &core.people);
+        members.retain(|&key, _| {
+            let Member { belonging, access, .. } = core.member(group, key);
+            let is_decided =
+                access == Access::Entitled || matches!(belonging, Belonging::Removed | Belonging::Retired);
             // A key that claims another's place gets in by the question about it, and by no other.
-            members.retain(|key, _| {
-                !decided.contains(key) && !people.is_successor(*key) && !people.is_retired(*key)
-            });
-        }
+            !is_decided && !core.people.is_successor(key)
+        });
         members.into_iter().collect()
     }
 }
@@ -38,7 +39,7 @@ impl Facts {
             let left_out = known.left_out(core, group);
             if !known.asked_about.is_empty() {
                 // A question that has ended can come again.
-                let open = [&left_out[..], &known.retired_inside(core)].concat();
+                let open = [&left_out[..], &retired_inside(core, group)].concat();
                 known.asked_about.retain(|asked| open.iter().any(|(key, _)| key == asked));
             }
             for (key, name) in left_out {

@@ -26,12 +26,13 @@ use decury_model::groups::charter::Charter;
 use decury_model::groups::group_facts::StoredFacts;
 use decury_model::{JournalRecord, KeyNotice, MembershipNotice, Notice, PeopleNotice, Restored, Title};
 
-use crate::session::context::{Core, Effect, Part, Published};
+use crate::session::context::{Access, Belonging, Core, Effect, Part};
 pub(crate) use exchange::ReceivedFacts;
 pub(crate) use following::Move;
 pub(crate) use hearsay::Acceptance;
 pub(crate) use presence::{PRESENCE, send_presence};
 pub(crate) use removal::Request;
+use retired_keys::retired_inside;
 
 /// The facts of all groups that this node is in, or returns to.
 #[derive(Clone, Debug, Default)]
@@ -86,18 +87,6 @@ fn reader(core: &Core, user: UserName) -> Option<(Correspondent, UserKey)> {
 }
 
 impl KnownGroup {
-    fn published(&self) -> Published {
-        let StoredFacts { facts, presences, .. } = &self.stored;
-        let departed = presences.values().filter(|presence| !presence.is_in);
-        Published {
-            earlier: facts.earlier.iter().copied().collect(),
-            entitled: self.entitled(),
-            removed: self.with_visitors(self.outside()),
-            departed: departed.map(|presence| presence.user).collect(),
-            visitors: facts.details.visits.keys().copied().collect(),
-        }
-    }
-
     fn publish(&self, core: &mut Core, group: GroupName) {
         self.publish_title(core, group);
         core.published.set(group, self.published());
@@ -172,24 +161,17 @@ impl Facts {
     ///
     /// Those whom a removal has only overlooked stay, with their floors, until an admin decides.
     pub(crate) fn limit_roster(&self, core: &mut Core, group: GroupName) {
-        let Some(known) = self.groups.get(&group).filter(|_| core.secrets.contains(group)) else { return };
-        // Under its first key, a group has left no one out. The facts may just not have arrived yet.
-        if known.stored.facts.earlier.is_empty() {
-            return;
-        }
-        let entitled = known.entitled();
-        let gone = known.stored.facts.charter.as_ref().map(Charter::gone).unwrap_or_default();
+        let charter = self.groups.get(&group).and_then(|known| known.stored.facts.charter.as_ref());
+        let has_removals = charter.is_some_and(|charter| !charter.gone().is_empty());
         // A successor waits for an admin's decision.
         let waiting: BTreeSet<UserKey> = core.people.retirements().map(|it| it.new).collect();
-        let is_undecided = |key: &UserKey| !gone.is_empty() || waiting.contains(key);
-        core.strike_off(group, |key| !entitled.contains(key) && (gone.contains(key) || !is_undecided(key)));
-    }
-
-    /// Takes removed users off the roster again. The last view under the old key, or a member who has missed the news, brings them back.
-    pub(crate) fn strike_off_removed(&self, core: &mut Core, group: GroupName) {
-        let mut removed = self.groups.get(&group).map(KnownGroup::outside).unwrap_or_default();
-        removed.retain(|&key| !core.rosters.is_here(group, key));
-        core.strike_off(group, |key| removed.contains(key));
+        core.strike_off(group, |key, member| match member.access {
+            Access::Open | Access::Entitled | Access::Unknown => false,
+            Access::Excluded => {
+                let is_undecided = has_removals || waiting.contains(&key);
+                member.belonging == Belonging::Removed || !is_undecided
+            }
+        });
     }
 
     /// Whether a notice is a question of this part that no longer applies.
@@ -199,7 +181,7 @@ impl Facts {
             return false;
         };
         let people = &core.people;
-        let inside = || known.retired_inside(core).into_iter();
+        let inside = || retired_inside(core, group).into_iter();
         let holds = match *notice {
             Notice::Membership(
                 ref moved @ (MembershipNotice::Continued(..)

@@ -76,7 +76,7 @@ impl KnownGroup {
                 continue;
             }
             // A member who has just come tells all others herself. Any other news may have reached only this node.
-            if former.is_some() || !core.rosters.is_here(group, key) {
+            if former.is_some() || !core.member(group, key).is_here {
                 self.told.clear();
             }
             // A crash may have come between telling the members and saving the name.
@@ -93,7 +93,7 @@ impl KnownGroup {
         let names = &mut self.stored.facts.names;
         names.insert(key, name);
         let rank = |&key: &UserKey| {
-            let is_here = key == core.me || core.rosters.is_here(group, key);
+            let is_here = key == core.me || core.member(group, key).is_here;
             (is_here, core.rosters.get(group, key).map(|entry| entry.seen))
         };
         if names.len() > NAMES_MAX

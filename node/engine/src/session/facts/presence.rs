@@ -10,7 +10,7 @@ use decury_model::payload::note::Note;
 use decury_model::{JournalRecord, Restored};
 
 use super::{Facts, KnownGroup, reader};
-use crate::session::context::{Core, Effect};
+use crate::session::context::{Belonging, Core, Effect};
 
 /// The first byte of a datagram with a presence. A node has only one conversation with each user, who may have two computers.
 pub(crate) const PRESENCE: u8 = 0xfc;
@@ -68,12 +68,11 @@ impl Facts {
             // At the same time, a return wins over a departure.
             Some(before) => (before.at, before.is_in) < (presence.at, presence.is_in),
             // Strangers' words must not fill the table.
-            None => core.rosters.get(group, user).is_some(),
+            None => core.member(group, user).belonging.is_listed(),
         };
         if !is_news || !presence.is_genuine() {
             return;
         }
-        let is_in = presence.is_in;
         presences.insert(user, presence);
         // Those who are no longer in the roster make room.
         if presences.len() > ROSTER_ENTRIES {
@@ -82,8 +81,7 @@ impl Facts {
         known.told_presences.clear();
         known.save(core, group);
         // A user who is still in the view departs with the view that lacks her.
-        let is_gone = !is_in && !core.rosters.is_here(group, user);
-        if is_gone {
+        if core.member(group, user).belonging == Belonging::Left {
             core.note_departure(group, user, None, 0);
         }
         core.push(Effect::ShareFacts);

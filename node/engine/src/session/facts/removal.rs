@@ -13,7 +13,7 @@ use decury_model::{ErrorCode, KeyNotice, Login, PeopleNotice};
 use decury_model::{Sentence, sentence};
 
 use super::{Facts, KnownGroup, reader};
-use crate::session::context::{Core, Effect, Recall, Refusal};
+use crate::session::context::{Access, Belonging, Core, Effect, Recall, Refusal};
 use crate::session::mail::Outbox;
 
 /// A command about a user in a group that this node is in.
@@ -62,6 +62,7 @@ impl KnownGroup {
     pub(super) fn repeat_removal(
         &mut self,
         core: &mut Core,
+        group: GroupName,
         user: UserName,
         node: &Correspondent,
         key: UserKey,
@@ -71,9 +72,9 @@ impl KnownGroup {
         };
         let removals = Vec::from_iter(charter.removals().map(|(_, removal)| removal));
         let Some(hers) = removals.iter().rposition(|removal| removal.key == key) else { return };
-        let is_replaced = core.people.is_retired(key) || removals[hers].is_replacement();
-        if is_replaced || !self.outside().contains(&key) || self.told_removed.contains_key(&node.incarnation)
-        {
+        let is_removed =
+            core.member(group, key).belonging == Belonging::Removed && !removals[hers].is_replacement();
+        if !is_removed || self.told_removed.contains_key(&node.incarnation) {
             return;
         }
         // The computer may have missed earlier keys.
@@ -90,8 +91,9 @@ impl KnownGroup {
     /// A host who has replaced her key brings hers back.
     fn dismiss_visitors(&self, core: &mut Core, group: GroupName, new: &Charter) -> Vec<UserName> {
         let gone = new.gone();
-        let leaving = &(&self.with_visitors(gone.clone()) - &gone) & &self.entitled();
-        core.strike_off(group, |key| leaving.contains(key));
+        let mut leaving = &self.with_visitors(gone.clone()) - &gone;
+        leaving.retain(|&key| core.member(group, key).access == Access::Entitled);
+        core.strike_off(group, |key, _| leaving.contains(&key));
         let replaced =
             self.with_visitors(gone.iter().copied().filter(|key| core.people.has_statement(*key)).collect());
         let removed = &leaving - &replaced;
@@ -213,11 +215,13 @@ impl Facts {
     ) {
         let Request { re, group, .. } = *request;
         let known = self.groups.entry(group).or_default();
-        let shunned = core.shunned(group).into_iter().filter(|key| known.doubt(core, *key).is_none());
-        let out = known.with_visitors(known.outside().into_iter().chain([key]).chain(shunned).collect());
+        let shunned = core.shunned(group).into_iter().filter(|key| known.doubt(core, group, *key).is_none());
+        let out = known.with_visitors(shunned.chain([key]).collect());
         known.answered_here.remove(&key);
         let mut stay = request.users(&known.stored.facts);
-        stay.retain(|(other, _)| !out.contains(other));
+        stay.retain(|(other, _)| {
+            !out.contains(other) && core.belonging_unless_retired(group, *other) != Belonging::Removed
+        });
         stay.truncate(ROSTER_MAX);
         let (left, secret) = (core.group_id(group, request.view.order), core.secrets.random());
         let (keys, gone) = (stay.iter().map(|(key, _)| *key).collect(), charter.removed_so_far());
@@ -240,7 +244,7 @@ impl Facts {
         self.post(core, outbox);
         for (key, name) in addressed {
             // Of a member whom this computer has never met, the roster says whether the program syncs.
-            let syncs = core.rosters.get(group, key).is_some_and(|entry| !entry.has_left);
+            let syncs = core.member(group, key).is_expected();
             if !core.people.get(key).map_or(syncs, |person| person.has_card) {
                 core.update_people(|people| people.know(name, key));
                 invite(core, request, core.people.name_of(name, key));
@@ -276,10 +280,10 @@ impl Facts {
     /// Handles that the user with this key claims to have removed this one from the group with this id.
     pub(crate) fn handle_removed(&mut self, core: &mut Core, by: UserKey, id: GroupId) {
         for (&group, known) in &mut self.groups {
-            let is_entitled = |charter: &Charter| charter.may_remove(by) && charter.founder() != core.me;
+            let has_right = |charter: &Charter| charter.may_remove(by) && charter.founder() != core.me;
             if core.secrets.present_id(group) == Some(id)
                 && core.returns_to(group)
-                && known.stored.facts.charter.as_ref().is_some_and(is_entitled)
+                && known.stored.facts.charter.as_ref().is_some_and(has_right)
                 && known.expel(core, group)
             {
                 core.push(Effect::Expelled(group));
@@ -318,7 +322,7 @@ impl Facts {
         if !is_current || own == Some(&charter) {
             return;
         }
-        known.merge_visits(core, theirs, &charter.staying());
+        known.merge_visits(core, group, theirs, &charter.staying());
         let mut visitors = Vec::new();
         if let Some(new) = charter.key().filter(|new| *new != key).zip(core.secrets.order(group)) {
             visitors = known.dismiss_visitors(core, group, &charter);
@@ -346,14 +350,8 @@ impl Facts {
         if core.secrets.key(group) != before
             && let Some(known) = self.groups.get(&group)
         {
-            let entitled = known.entitled();
-            let others = known
-                .stored
-                .facts
-                .roster
-                .iter()
-                .filter(|(key, _)| **key != core.me && entitled.contains(key));
-            let mut staying = Vec::from_iter(others.map(|(&key, &name)| core.people.name_of(name, key)));
+            let others = known.other_holders(core, group);
+            let mut staying = Vec::from_iter(others.map(|(key, name)| core.people.name_of(name, key)));
             staying.sort();
             core.report_change(re, PeopleNotice::NewKey(group, staying));
         }

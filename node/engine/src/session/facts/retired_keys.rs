@@ -20,29 +20,26 @@ use decury_model::people::retirement::Recantation;
 use decury_model::{Doubt, KeyNotice, Login};
 
 use super::{Facts, KnownGroup, Request};
-use crate::session::context::{Core, Effect};
+use crate::session::context::{Access, Belonging, Core, Effect};
 use crate::session::mail::Outbox;
 
 impl KnownGroup {
     /// Returns the admins who are expected back, also those who have new keys themselves.
     fn other_admins(&self, core: &Core, group: GroupName, charter: &Charter) -> Vec<UserName> {
         let is_expected =
-            |key| core.people.is_retired(key) || core.rosters.get(group, key).is_some_and(|it| !it.has_left);
+            |key| matches!(core.member(group, key).belonging, Belonging::Retired | Belonging::Expected);
         let admins = self.stored.facts.roster.iter().filter(|(key, _)| charter.may_remove(**key));
         let others = admins.filter(|(key, _)| is_expected(**key) && !core.people.is_own(**key));
         others.map(|(&key, &name)| core.people.person_of(name, key)).collect()
     }
 
-    /// Returns the retired keys that have the group's present key, with their login names.
-    pub(super) fn retired_inside(&self, core: &Core) -> Vec<(UserKey, Login)> {
-        let entitled = self.entitled();
-        let inside = core.people.retirements().filter(|it| entitled.contains(&it.old) && it.old != core.me);
-        inside.map(|it| (it.old, it.name)).collect()
-    }
-
     /// Invites a member who has started afresh, unless that is up to an admin. An open group has none, and none outranks a founder.
     fn invite_successor(&self, core: &mut Core, group: GroupName, old: UserKey) {
-        let Some(entry) = core.rosters.get(group, old).filter(|entry| !entry.has_left) else { return };
+        let (Belonging::Expected, Some(entry)) =
+            (core.belonging_unless_retired(group, old), core.rosters.get(group, old))
+        else {
+            return;
+        };
         let has_admin = self.stored.facts.charter.as_ref().is_some_and(|charter| charter.founder() != old);
         if has_admin
             || core.people.has_statement(old)
@@ -52,14 +49,14 @@ impl KnownGroup {
             return;
         }
         let is_outside =
-            |new: &UserKey| core.people.is_accepted(*new) && core.rosters.get(group, *new).is_none();
+            |new: &UserKey| core.people.is_accepted(*new) && !core.member(group, *new).belonging.is_listed();
         if let Some(new) = core.people.successors(old).into_iter().find(is_outside) {
             core.push(Effect::Invite(group, core.people.name_of(entry.name, new)));
         }
     }
 
     /// Returns why this computer must not remove a retired key by itself: a wrong answer must not cost a member the place.
-    pub(super) fn doubt(&self, core: &Core, key: UserKey) -> Option<Doubt> {
+    pub(super) fn doubt(&self, core: &Core, group: GroupName, key: UserKey) -> Option<Doubt> {
         if core.people.is_contested(key) {
             return Some(Doubt::InUseTogether);
         }
@@ -69,8 +66,14 @@ impl KnownGroup {
         // The user may have taken the answer back on another computer, which this one has not met since.
         let mut removals = self.stored.facts.charter.iter().flat_map(Charter::removals);
         let was_replaced = removals.any(|(_, removal)| removal.key == key && removal.is_replacement());
-        (was_replaced && self.entitled().contains(&key)).then_some(Doubt::LetBackIn)
+        (was_replaced && core.member(group, key).access == Access::Entitled).then_some(Doubt::LetBackIn)
     }
+}
+
+/// Returns the retired keys that have a group's present key, with their login names.
+pub(super) fn retired_inside(core: &Core, group: GroupName) -> Vec<(UserKey, Login)> {
+    let is_inside = |key| key != core.me && core.member(group, key).access == Access::Entitled;
+    core.people.retirements().filter(|it| is_inside(it.old)).map(|it| (it.old, it.name)).collect()
 }
 
 /// Whether this node's user can remove that key.
@@ -129,9 +132,10 @@ impl Facts {
         if core.people.successors(charter.founder()).contains(&core.me) {
             return self.secure(core, request, &[]);
         }
-        let inside = known.retired_inside(core);
-        let certain =
-            Vec::from_iter(inside.iter().copied().filter(|(key, _)| known.doubt(core, *key).is_none()));
+        let inside = retired_inside(core, group);
+        let certain = Vec::from_iter(
+            inside.iter().copied().filter(|(key, _)| known.doubt(core, group, *key).is_none()),
+        );
         if let Some(&(key, name)) = certain.iter().find(|(key, _)| may_expel(core, &charter, *key)) {
             return self.remove_key(core, outbox, request, charter, (name, key));
         }
@@ -143,7 +147,7 @@ impl Facts {
                 let admins = known.other_admins(core, group, &charter);
                 core.notice(None, KeyNotice::AdminAwaited(group, admins));
             } else if may_expel(core, &charter, key)
-                && let Some(doubt) = known.doubt(core, key)
+                && let Some(doubt) = known.doubt(core, group, key)
             {
                 let (user, old) = (core.people.person_of(name, key), core.people.name_of(name, key));
                 core.notice(None, KeyNotice::OldKeyStays { group, user, old, doubt });
@@ -160,8 +164,8 @@ impl Facts {
     /// Expects a user back whose key a wrong answer has retired, wherever that has not cost the place.
     pub(crate) fn restore_member(&mut self, core: &mut Core, recantation: &Recantation) {
         let key = recantation.old;
-        for (&group, known) in &self.groups {
-            if known.entitled().contains(&key) || core.rosters.is_here(group, key) {
+        for &group in self.groups.keys() {
+            if core.member(group, key).can_read() {
                 expect_again(core, group, key, recantation);
             }
             core.endpoint.shun(group, core.shunned(group));
@@ -183,7 +187,7 @@ impl Facts {
                 let is_answered_here = known.answered_here.remove(&current);
                 let is_undone = was_replaced && (are_all_replacements || is_answered_here);
                 let are_own = removals.iter().all(|(by, _)| core.people.is_own(*by));
-                if is_undone && are_own && !known.entitled().contains(&current) {
+                if is_undone && are_own && core.member(group, current).access != Access::Entitled {
                     expect_again(core, group, current, &recantation);
                     self.let_in(core, None, (group, recantation.name, current));
                     self.post(core, outbox);
@@ -200,13 +204,16 @@ impl Facts {
         mut charter: Charter,
     ) {
         let Some(known) = self.groups.get(&group) else { return };
-        let decided = &known.entitled() | &charter.gone();
+        let is_decided = |key| {
+            let member = core.member(group, key);
+            member.access == Access::Entitled || member.belonging == Belonging::Removed
+        };
         let latecomers = known.stored.founding.iter().flat_map(|it| it.latecomers.clone());
         let accepted = core
             .rosters
             .entries(group)
             .chain(latecomers)
-            .find(|(key, _)| !decided.contains(key) && core.people.is_accepted(*key));
+            .find(|(key, _)| !is_decided(*key) && core.people.is_accepted(*key));
         let Some((key, entry)) = accepted else { return };
         core.expect_back(group, key, true);
         self.let_in(core, None, (group, entry.name, key));

@@ -6,25 +6,20 @@ use decury::base::id::{GroupName, UserName};
 use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
 use decury_model::groups::charter::{Charter, ROSTER_MAX};
-use decury_model::groups::group_facts::GroupFacts;
+use decury_model::groups::group_facts::{GroupFacts, StoredFacts};
 use decury_model::people::visit::{HostTag, Visit};
 use decury_model::{Login, MembershipNotice, PeopleNotice};
 
 use super::{Facts, KnownGroup};
-use crate::session::context::Core;
+use crate::session::context::{Access, Belonging, Core, Published};
 
 /// The microseconds in a second. The facts of a group travel with seconds.
 pub(super) const SECOND: u64 = 1_000_000;
 
 impl Facts {
-    /// Returns the users whom a removal keeps out of a group.
-    pub(crate) fn removed(&self, group: GroupName) -> BTreeSet<UserKey> {
-        self.groups.get(&group).map(|known| known.with_visitors(known.outside())).unwrap_or_default()
-    }
-
     /// Notes that the user sends an invitation to the person with this key.
-    pub(crate) fn note_invited(&mut self, group: GroupName, key: UserKey) {
-        if self.removed(group).contains(&key)
+    pub(crate) fn note_invited(&mut self, core: &Core, group: GroupName, key: UserKey) {
+        if core.member(group, key).belonging == Belonging::Removed
             && let Some(known) = self.groups.get_mut(&group)
         {
             known.invited_back.insert(key);
@@ -33,20 +28,34 @@ impl Facts {
 }
 
 impl KnownGroup {
-    /// Returns the users who have the group's key or were promised it, unless they have been removed since.
-    pub(super) fn entitled(&self) -> BTreeSet<UserKey> {
-        &self.listed() - &self.with_visitors(self.outside())
-    }
-
-    /// Returns the removed users, except those who have come back with a new invitation.
-    pub(super) fn outside(&self) -> BTreeSet<UserKey> {
-        let GroupFacts { charter, roster, .. } = &self.stored.facts;
-        charter.iter().flat_map(Charter::gone).filter(|key| !roster.contains_key(key)).collect()
+    pub(super) fn published(&self) -> Published {
+        let StoredFacts { facts, presences, .. } = &self.stored;
+        // A removed user who has the present key has come back with a new invitation.
+        let gone = facts.charter.iter().flat_map(Charter::gone);
+        let removed = self.with_visitors(gone.filter(|key| !facts.roster.contains_key(key)).collect());
+        let departed = presences.values().filter(|presence| !presence.is_in);
+        Published {
+            earlier: facts.earlier.iter().copied().collect(),
+            entitled: &self.listed() - &removed,
+            removed,
+            departed: departed.map(|presence| presence.user).collect(),
+            visitors: facts.details.visits.keys().copied().collect(),
+        }
     }
 
     fn listed(&self) -> BTreeSet<UserKey> {
         let GroupFacts { charter, roster, .. } = &self.stored.facts;
         charter.iter().flat_map(Charter::staying).chain(roster.keys().copied()).collect()
+    }
+
+    /// Returns the other users who are entitled to the present key, with their login names.
+    pub(super) fn other_holders(
+        &self,
+        core: &Core,
+        group: GroupName,
+    ) -> impl Iterator<Item = (UserKey, Login)> {
+        let holders = self.stored.facts.roster.iter().map(|(key, name)| (*key, *name));
+        holders.filter(move |&(key, _)| key != core.me && core.member(group, key).access == Access::Entitled)
     }
 
     /// Returns these users together with their visitors.
@@ -75,9 +84,11 @@ impl KnownGroup {
     }
 
     /// Whether the second host is the first one with a new key, and the group has shut the old key out.
-    fn has_succeeded(&self, core: &Core, old: HostTag, new: HostTag) -> bool {
-        let Some(old) = self.outside().into_iter().find(|&key| HostTag::of(key) == old) else { return false };
-        core.people.successors(old).into_iter().any(|key| HostTag::of(key) == new)
+    fn has_succeeded(&self, core: &Core, group: GroupName, old: HostTag, new: HostTag) -> bool {
+        let mut gone = self.stored.facts.charter.iter().flat_map(Charter::gone);
+        let Some(old) = gone.find(|&key| HostTag::of(key) == old) else { return false };
+        core.belonging_unless_retired(group, old) == Belonging::Removed
+            && core.people.successors(old).into_iter().any(|key| HostTag::of(key) == new)
     }
 
     /// Notes the members of a view.
@@ -137,14 +148,10 @@ impl KnownGroup {
         let GroupFacts { roster, charter, .. } = &mut self.stored.facts;
         let rank = |&key: &UserKey| {
             let has_office = charter.as_ref().is_some_and(|charter| charter.may_remove(key));
-            let entry = core.rosters.get(group, key);
-            let is_expected = entry.is_none_or(|entry| !entry.has_left);
-            (
-                key == core.me || core.rosters.is_here(group, key),
-                has_office,
-                is_expected,
-                entry.map(|it| it.seen),
-            )
+            let member = core.member(group, key);
+            let is_former = matches!(member.belonging, Belonging::Left | Belonging::Known);
+            let seen = core.rosters.get(group, key).map(|entry| entry.seen);
+            (key == core.me || member.is_here, has_office, !is_former, seen)
         };
         let mut dropped = Vec::new();
         while roster.len() > ROSTER_MAX
@@ -187,13 +194,19 @@ impl KnownGroup {
     }
 
     /// Takes the genuine statements of visitors from another member. A visitor cannot take hers back, except to name her host's new key.
-    pub(super) fn merge_visits(&mut self, core: &Core, theirs: &GroupFacts, promised: &BTreeSet<UserKey>) {
+    pub(super) fn merge_visits(
+        &mut self,
+        core: &Core,
+        group: GroupName,
+        theirs: &GroupFacts,
+        promised: &BTreeSet<UserKey>,
+    ) {
         let listed = &self.listed() | promised;
         for (&visitor, visit) in &theirs.details.visits {
             let is_news = match self.stored.facts.details.visits.get(&visitor) {
                 None => true,
                 Some(own) if own.host == visit.host => own.signature.is_none(),
-                Some(own) => self.has_succeeded(core, own.host, visit.host),
+                Some(own) => self.has_succeeded(core, group, own.host, visit.host),
             };
             if is_news && listed.contains(&visitor) && visit.is_signed_by(visitor) {
                 self.stored.facts.details.visits.insert(visitor, visit.clone());

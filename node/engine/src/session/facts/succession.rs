@@ -20,14 +20,13 @@ use decury_model::{Sentence, sentence};
 
 use super::removal::invite;
 use super::{Facts, KnownGroup, Request};
-use crate::session::context::{Core, Effect, Refusal};
+use crate::session::context::{Access, Core, Effect, Refusal};
 
 impl KnownGroup {
     /// Returns the members who are expected back and have keys of their own, in the order in which they have joined.
     pub(super) fn remaining(&self, core: &Core, group: GroupName) -> Vec<(UserKey, Login)> {
-        let entitled = self.entitled();
-        let mut members: Vec<_> = core.rosters.entries(group).collect();
-        members.retain(|(key, entry)| !entry.has_left && entitled.contains(key) && !self.is_visitor(*key));
+        let members = core.members(group, |member| member.is_expected() && member.access == Access::Entitled);
+        let mut members = Vec::from_iter(members.filter(|(key, _)| !self.is_visitor(*key)));
         members.sort_by_key(|(_, entry)| (entry.floor.unwrap_or(u64::MAX), entry.met));
         members.into_iter().map(|(key, entry)| (key, entry.name)).collect()
     }
@@ -48,19 +47,16 @@ impl KnownGroup {
         }
         let mut absent = Vec::new();
         if facts.charter.is_some() {
-            let entitled = &self.entitled() - &core.shunned(group);
+            let shunned = core.shunned(group);
             let is_promised = |key: &UserKey| match host_of(*key) {
                 Some(host) => own.contains(&host),
-                None => entitled.contains(key),
+                None => core.member(group, *key).access == Access::Entitled && !shunned.contains(key),
             };
             let promised = facts.roster.iter().filter(|(key, _)| is_promised(key));
             absent.extend(promised.map(|(&key, &name)| core.people.name_of(name, key)));
-            let successors = core.rosters.entries(group).filter(|(key, _)| core.people.is_accepted(*key));
-            absent.extend(
-                successors
-                    .filter(|(key, _)| !self.entitled().contains(key))
-                    .map(|(key, entry)| core.people.name_of(entry.name, key)),
-            );
+            let outsiders = core.members(group, |member| member.access != Access::Entitled);
+            let successors = outsiders.filter(|(key, _)| core.people.is_accepted(*key));
+            absent.extend(successors.map(|(key, entry)| core.people.name_of(entry.name, key)));
         } else {
             absent.extend(core.outside_view(group));
         }
@@ -81,11 +77,8 @@ impl KnownGroup {
 
     /// Returns the note that invites a member to the continuation that the user has founded with this key.
     pub(super) fn offer(&self, core: &Core, group: GroupName, key: GroupKey) -> Option<Note> {
-        let entitled = self.entitled();
-        let invited =
-            self.stored.facts.roster.iter().filter(|(key, _)| **key != core.me && entitled.contains(key));
         let to = Continuation { id: key.group(core.rosters.order(group)?), key: Some(key) };
-        Some(Note::Moved(core.known_ids(group), to, Some(invited.map(|(key, name)| (*key, *name)).collect())))
+        Some(Note::Moved(core.known_ids(group), to, Some(self.other_holders(core, group).collect())))
     }
 }
 
@@ -127,12 +120,12 @@ impl Facts {
         let Some(known) = self.groups.get(&group) else { return Ok(()) };
         let Some(charter) = &known.stored.facts.charter else { return Ok(()) };
         let elsewhere: BTreeSet<UserKey> = core.company_elsewhere(group).collect();
-        let is_here = |key: &UserKey| core.rosters.is_here(group, *key) || elsewhere.contains(key);
+        let is_here = |key| core.member(group, key).is_here || elsewhere.contains(&key);
         let is_managed = if charter.founder() == core.me {
             charter.has_room()
         } else {
             let has_lost_office = core.people.retired().iter().any(|key| charter.may_remove(*key));
-            !has_lost_office && known.entitled().iter().any(|key| charter.may_remove(*key) && is_here(key))
+            !has_lost_office && core.entitled(group).any(|key| charter.may_remove(key) && is_here(key))
         };
         if is_managed {
             return Err((
@@ -199,7 +192,7 @@ impl Facts {
         let key = Charter::first_key(core.me, core.secrets.random());
         let former = known.stored.facts.charter.clone();
         let mut founding = earlier.unwrap_or_else(|| Founding::new(key, former));
-        let members = core.rosters.entries(group).map(|(key, _)| key).chain(known.entitled());
+        let members = core.rosters.entries(group).map(|(key, _)| key).chain(core.entitled(group));
         founding.passed_over.extend(members.filter(|key| !staying.contains_key(key)));
         // A member who has a new key too comes along once the user has accepted it.
         founding.latecomers.extend(
@@ -261,7 +254,7 @@ impl Facts {
         known.note_own_id(core.group_id(group, order));
         known.told.clear();
         // No successor inherits a place in a group that the old key has never been in.
-        core.strike_off(group, |key| !known.stored.facts.roster.contains_key(key));
+        core.strike_off(group, |key, _| !known.stored.facts.roster.contains_key(&key));
         core.change_key(group, key, order);
         known.save(core, group);
         core.push(Effect::Rekeyed(group));

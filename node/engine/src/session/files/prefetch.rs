@@ -69,7 +69,7 @@ impl Prefetch {
         let members = views.flat_map(|view| view.members).map(|member| member.id.incarnation);
         let mut nodes = BTreeSet::from_iter(members.chain(core.devices.nodes.keys().copied()));
         nodes.remove(&core.endpoint.incarnation());
-        let listed = core.people.iter().filter(|(_, key)| core.rosters.lists(*key));
+        let listed = core.people.iter().filter(|(_, key)| core.shares_a_group(*key));
         let company = Company {
             // A visitor's host has the files of groups.
             groups: if core.config.host.is_none() {

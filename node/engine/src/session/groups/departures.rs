@@ -15,7 +15,7 @@ use decury_model::messages::times::Times;
 use decury_model::payload::note::{GroupIds, Note};
 use decury_model::{MembershipNotice, StoreTask};
 
-use crate::session::context::{Core, Effect, Part, select};
+use crate::session::context::{Core, Effect, Member, Part, select};
 
 /// The time for naming a successor.
 const ANSWER_WITHIN: Duration = Duration::from_secs(20);
@@ -64,7 +64,7 @@ impl Departures {
     /// Notes who must hear of a departure that begins now.
     pub(crate) fn begin(&mut self, core: &Core, group: GroupName) {
         self.asked.remove(&group);
-        let readers: Vec<_> = core.rosters.entries(group).filter(|(_, entry)| !entry.has_left).collect();
+        let readers: Vec<_> = core.members(group, Member::is_expected).collect();
         let absent = core.outside_view(group).collect();
         if !readers.is_empty() {
             self.farewells

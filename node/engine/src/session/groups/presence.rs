@@ -12,7 +12,7 @@ use decury_model::groups::roster::Roster;
 use decury_model::messages::rows::SystemLine;
 
 use super::Groups;
-use crate::session::context::Core;
+use crate::session::context::{Belonging, Core, Member};
 
 /// What the lines of one group depend on, beside its roster.
 #[derive(Clone, Debug, Default)]
@@ -63,19 +63,22 @@ impl Groups {
         let Company { members, carried_over, .. } = self.company.entry(group).or_default();
         if !matches!(cause, Cause::Merge | Cause::Suspected) {
             for &user in left {
-                if members.remove(&user).is_some() && !core.is_expected(group, user) {
+                let is_expected = core
+                    .members(group, Member::is_expected)
+                    .any(|(key, entry)| core.people.name_of(entry.name, key) == user);
+                if members.remove(&user).is_some() && !is_expected {
                     core.append(JournalRecord::Line { group, line: SystemLine::Left(user) });
                 }
             }
         }
         let before = members.clone();
-        let is_unexpected = |key| core.rosters.get(group, key).is_some_and(|entry| entry.has_left);
+        let is_unexpected =
+            |key| matches!(core.member(group, key).belonging, Belonging::Left | Belonging::Known);
         members.retain(|_, key| key.is_none_or(is_unexpected));
         let me = core.config.name;
         for member in view.members.iter().filter(|member| member.name != me) {
             members.insert(member.name, member.key);
-            let entry = member.key.and_then(|key| core.rosters.get(group, key));
-            let is_expected = entry.is_some_and(|entry| !entry.has_left);
+            let is_expected = member.key.is_some_and(|key| core.member(group, key).is_expected());
             let is_carried_over = member.key.is_some_and(|key| carried_over.remove(&key));
             if !is_expected && !is_carried_over && before.get(&member.name) != Some(&member.key) {
                 core.append(JournalRecord::Line { group, line: SystemLine::Joined(member.name) });
@@ -84,15 +87,7 @@ impl Groups {
     }
 
     /// Records who has joined or left in this node's absence, after another node's roster has changed the one `before`.
-    ///
-    /// That node may still list users who have been `removed`.
-    pub(crate) fn record_missed_presence(
-        &mut self,
-        core: &mut Core,
-        group: GroupName,
-        before: &Roster,
-        removed: &BTreeSet<UserKey>,
-    ) {
+    pub(crate) fn record_missed_presence(&mut self, core: &mut Core, group: GroupName, before: &Roster) {
         let Some(company) = self.company.get_mut(&group) else { return };
         if std::mem::take(&mut company.awaits_roster) {
             return;
@@ -101,16 +96,17 @@ impl Groups {
             // Some members may still list a key that is replaced, and one with the user's name may be the user's lost one.
             let is_former = core.people.is_retired(key) || entry.name.is_of(core.config.name);
             let is_carried_over = company.carried_over.remove(&key);
-            if core.rosters.is_here(group, key) || removed.contains(&key) || is_former || is_carried_over {
+            let member = core.member(group, key);
+            if member.is_here || is_former || is_carried_over {
                 continue;
             }
             let user = core.people.name_of(entry.name, key);
             let was_member = before.get(&key).is_some_and(|known| !known.has_left);
-            let is_member = !entry.has_left || core.company_elsewhere(group).any(|other| other == key);
+            let is_member = member.is_expected() || core.company_elsewhere(group).any(|other| other == key);
             // A user gets a floor by entering the group. Only a new key inherits one.
             let had_floor = before.get(&key).is_some_and(|known| known.floor.is_some());
             let has_entered = entry.floor.is_some() && !had_floor && !core.people.is_successor(key);
-            let has_joined = !was_member && (has_entered || !entry.has_left);
+            let has_joined = !was_member && (has_entered || member.is_expected());
             if has_joined {
                 core.append(JournalRecord::Line { group, line: SystemLine::Joined(user) });
             }

@@ -8,7 +8,7 @@ use decury::base::limits::MEMBERS_MAX;
 use decury_model::Notice;
 
 use super::Groups;
-use crate::session::context::{Core, select};
+use crate::session::context::{Core, Member, select};
 
 /// The number of suspicion times in which this node takes a place that has become free, if it can.
 const MERGES_WITHIN: u32 = 5;
@@ -50,6 +50,6 @@ fn may_be_in_elsewhere(core: &Core, group: GroupName) -> bool {
 
 /// Whether enough members are in reach to fill a view. The one who has taken the last place may be unknown here.
 fn reaches_the_others(core: &Core, group: GroupName) -> bool {
-    let members = core.rosters.entries(group).filter(|(_, entry)| !entry.has_left);
+    let members = core.members(group, Member::is_expected);
     members.filter(|(key, _)| !core.endpoint.nodes_of(*key).is_empty()).count() >= MEMBERS_MAX - 1
 }

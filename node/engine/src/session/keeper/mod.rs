@@ -21,7 +21,6 @@ use std::time::Duration;
 use decury::base::id::{GroupId, GroupName, MessageId, UserName};
 use decury::endpoint::{ReceivedDatagram, Spread, StoredMessage, ViewInfo};
 use decury::machine::Wakeup;
-use decury_model::groups::roster::RosterEntry;
 use decury_model::groups::subscription::SUBSCRIPTIONS_MAX;
 use decury_model::messages::rows::MessageRange;
 use decury_model::messages::times::Times;
@@ -33,7 +32,7 @@ use decury_model::{
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 use decury_tracker::protocol::messages::TrackerRefusal;
 
-use crate::session::context::{Answer, Asker, Core, Label, Part};
+use crate::session::context::{Answer, Asker, Belonging, Core, Label, Part};
 use crate::session::mail::Outbox;
 use absent::{AGAIN_AFTER, AbsentMember, KeeperStage, KeptMessage, LetterContent};
 use kept_group::{KeptGroup, report};
@@ -100,9 +99,16 @@ impl Keeper {
     ) {
         for &(name, subscription) in theirs {
             let user = core.people.name_of(name, subscription.key);
-            let is_away = subscription.key != core.me && !core.rosters.is_here(group, subscription.key);
-            let is_missing = |entry: RosterEntry| entry.ticket.is_none() && !entry.has_left;
-            if is_away && core.rosters.get(group, subscription.key).is_none_or(is_missing) {
+            let member = core.member(group, subscription.key);
+            let is_missing = match member.belonging {
+                // The other computer has heard of the user.
+                Belonging::Unheard => subscription.key != core.me,
+                Belonging::Expected => {
+                    core.rosters.get(group, subscription.key).is_some_and(|it| it.ticket.is_none())
+                }
+                Belonging::Retired | Belonging::Removed | Belonging::Left | Belonging::Known => false,
+            };
+            if is_missing && !member.is_here {
                 self.subscribe(core, group, user, Some(subscription));
             }
         }

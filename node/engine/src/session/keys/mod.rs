@@ -48,7 +48,7 @@ fn note_for(core: &Core, reader: UserKey, retirement: &Retirement) -> Option<Not
     if let Some(statement) = statement {
         return Some(Note::KeyChange(Box::new(statement)));
     }
-    let is_advice = relies_on_others(core, reader) && core.rosters.companions(reader).contains(&new);
+    let is_advice = relies_on_others(core, reader) && core.companions(reader).contains(&new);
     let is_shut_out = reader == old && new != core.me && !core.people.has_statement(old);
     (is_advice || is_shut_out || reader == new).then_some(Note::Accepted(name, old, new))
 }
@@ -56,7 +56,7 @@ fn note_for(core: &Core, reader: UserKey, retirement: &Retirement) -> Option<Not
 /// Returns what a user may learn of a recantation: all who may have heard of the yes hear of it.
 fn recantation_for(core: &Core, reader: UserKey, recantation: &Recantation) -> Option<Note> {
     let Recantation { name, old, new, .. } = *recantation;
-    let is_advice = relies_on_others(core, reader) && core.rosters.companions(reader).contains(&new);
+    let is_advice = relies_on_others(core, reader) && core.companions(reader).contains(&new);
     let is_told = (is_advice || [old, new].contains(&reader)) && !core.people.is_retired(reader);
     is_told.then_some(Note::Recanted(name, old, new))
 }
@@ -73,13 +73,12 @@ impl KeyNews {
         for node in nodes {
             let Some(key) = core.endpoint.certificate(node.incarnation).map(|its| its.user) else { continue };
             let is_known = core.people.key(node.name) == Some(key)
-                || core.rosters.lists(key)
+                || core.shares_a_group(key)
                 || core.people.is_retired(key);
             if !is_known || !core.is_messenger(node.incarnation) {
                 continue;
             }
-            let companions =
-                if relies_on_others(core, key) { core.rosters.companions(key) } else { BTreeSet::new() };
+            let companions = if relies_on_others(core, key) { core.companions(key) } else { BTreeSet::new() };
             let new = Told { user: node.name, count: 0, companions };
             let told = self.0.entry(node.incarnation).or_insert(new.clone());
             if !told.companions.is_superset(&new.companions) {
@@ -110,7 +109,7 @@ impl KeyNews {
 pub(crate) fn spread(core: &mut Core, &Retirement { old, new, statement, .. }: &Retirement) {
     let Some(statement) = statement else { return };
     let mut readers = BTreeMap::new();
-    let members = if new == core.me { core.rosters.expected() } else { core.rosters.companions(old) };
+    let members = if new == core.me { core.expected() } else { core.companions(old) };
     for key in members {
         readers.extend(core.rosters.name_of(key).map(|name| (key, name)));
     }

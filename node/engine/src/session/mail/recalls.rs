@@ -147,7 +147,7 @@ fn report(core: &mut Core, user: UserName, count: usize, in_mailbox: bool) {
     if count == 0 {
         return;
     }
-    let absent = core.rosters.expected().into_iter().filter(|key| core.capable_nodes(*key).is_empty());
+    let absent = core.expected().into_iter().filter(|key| core.capable_nodes(*key).is_empty());
     let names = absent.filter_map(|key| Some(core.people.name_of(core.rosters.name_of(key)?, key)));
     let carriers = names.filter(|name| *name != user).collect();
     core.notice(None, KeyNotice::Recalled { user, count, carriers, in_mailbox });

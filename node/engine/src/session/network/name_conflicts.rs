@@ -10,7 +10,7 @@ use decury::machine::Wakeup;
 use decury_model::payload::note::Note;
 use decury_model::{Login, Notice};
 
-use crate::session::context::{Core, Part};
+use crate::session::context::{Core, Member, Part};
 
 /// Extra time after the suspicion time. After that, neither node can be a former incarnation of the other.
 const REPORT_AFTER: Duration = Duration::from_secs(1);
@@ -30,8 +30,7 @@ fn has_several_computers(core: &Core, user: UserName) -> bool {
 /// Whether a member in reach is not with this node in a group.
 fn is_cut_off(core: &Core, group: GroupName) -> bool {
     let shunned = core.shunned(group);
-    let mut outside =
-        core.rosters.entries(group).filter(|(key, it)| !it.has_left && !core.rosters.is_here(group, *key));
+    let mut outside = core.members(group, Member::is_away);
     core.leader(group).is_none()
         && outside.any(|(key, _)| !shunned.contains(&key) && !core.endpoint.nodes_of(key).is_empty())
 }

@@ -148,7 +148,7 @@ impl Progress {
             members = receipts.into_iter().collect();
         }
         if let Some(group) = group {
-            members.retain(|&(user, receipt)| receipt == Receipt::Delivered || !core.has_gone(group, user));
+            members.retain(|&(user, receipt)| receipt == Receipt::Delivered || !core.is_out(group, user));
         }
         let delivered =
             members.iter().filter(|(_, receipt)| *receipt == Receipt::Delivered).map(|(user, _)| *user);

@@ -89,10 +89,12 @@ impl Holdings {
             author.again = Some((core.now, PAUSE));
         }
         for (its, key) in std::mem::take(&mut self.untold) {
+            let member = core.member(its, key);
             // Another report is due if messages have come while the store was reading.
-            if its != group || core.rosters.is_here(group, key) || self.due.contains_key(&group) {
+            if its != group || member.is_here || self.due.contains_key(&group) {
                 self.untold.insert((its, key));
-            } else if let Some(entry) = core.rosters.get(group, key).filter(|entry| !entry.has_left)
+            } else if member.is_expected()
+                && let Some(entry) = core.rosters.get(group, key)
                 && let Some(ranges) = stored.remove(&core.people.name_of(entry.name, key))
             {
                 let holding = Holding {
@@ -114,7 +116,7 @@ impl Holdings {
     /// Handles the report of a member who is away.
     pub(crate) fn handle_note(core: &mut Core, from: UserName, key: UserKey, holding: &Holding) {
         // The store ignores the ranges in a namesake that lacks these messages.
-        let groups = core.rosters.groups_of(key).filter(|group| core.public_name(*group) == holding.group);
+        let groups = core.groups_of(key).filter(|group| core.public_name(*group) == holding.group);
         for group in Vec::from_iter(groups) {
             for &range in holding.ranges.iter() {
                 core.record_receipt(Chat::Group(group), from, range, Receipt::Delivered);
@@ -163,7 +165,7 @@ impl Holdings {
 
 impl Part for Holdings {
     fn is_idle(&self, core: &Core) -> bool {
-        self.untold.iter().all(|&(group, key)| core.rosters.is_here(group, key))
+        self.untold.iter().all(|&(group, key)| core.member(group, key).is_here)
     }
 
     fn timeout(&self, _: &Core) -> Option<Wakeup> {

@@ -41,9 +41,6 @@ impl Session {
                 self.handle_arrival(outside_address(from), &mut datagram.to_vec());
             } else if !self.advance() {
                 debug_assert!(self.facts.is_published(&self.core), "each change of the facts is published");
-                if cfg!(debug_assertions) {
-                    self.core.assert_agreement();
-                }
                 self.drop_moot_questions();
                 self.waiting.save(&mut self.core, self.private.unlocated());
                 self.refresh_screens();
@@ -57,9 +54,9 @@ impl Session {
         match effect {
             Effect::RetryLines => self.waiting.take().into_iter().for_each(|line| self.retry(line)),
             Effect::RosterMerged(group, before) => {
-                self.facts.strike_off_removed(core, group);
+                core.strike_off_removed(group);
                 self.facts.show_names(core);
-                self.groups.record_missed_presence(core, group, &before, &self.facts.removed(group));
+                self.groups.record_missed_presence(core, group, &before);
             }
             Effect::JoinFailed(group) => {
                 self.devices.choices.forget_expected(group);
@@ -69,7 +66,7 @@ impl Session {
                 self.receipts.handle_view(core, &self.keeper, group, None);
                 self.holdings.note_change(core.now, group);
                 core.enrol_view(group, None);
-                self.facts.strike_off_removed(core, group);
+                core.strike_off_removed(group);
                 self.departures.handle_left(core, group);
                 self.devices.look(core);
                 self.sync.look(core);

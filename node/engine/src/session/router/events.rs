@@ -12,7 +12,7 @@ use decury_model::payload::{BadPayload, Payload};
 use decury_model::{Chat, JournalRecord, LiveDelivery, Notice, Origin, SessionEvent};
 
 use crate::session::Session;
-use crate::session::context::{Core, Effect, SessionPhase};
+use crate::session::context::{Core, Effect, Member, SessionPhase};
 
 /// The number of events, deliveries included, that wait for durable records. At this limit, the session takes no more
 /// events from the endpoint.
@@ -84,7 +84,10 @@ impl Session {
                 core.enrol_view(group, Some(&view));
                 core.note_met(group, &view, |name| joined.contains(name));
                 self.note_view(group, &view, if cause == Cause::Leave { &left } else { &[] });
-                let away = left.iter().copied().filter(|user| self.core.is_expected(group, *user)).collect();
+                let core = &self.core;
+                let expected = core.members(group, Member::is_expected);
+                let expected = Vec::from_iter(expected.map(|(key, it)| core.people.name_of(it.name, key)));
+                let away = left.iter().copied().filter(|user| expected.contains(user)).collect();
                 self.core.emit(SessionEvent::View { group, view: view.clone(), joined, left, away, cause });
                 if self.core.groups.is_member(group) {
                     self.facts.handle_view(&mut self.core, group, &view);

@@ -16,6 +16,7 @@ use decury_model::people::choice::{Choice, DatedChoice};
 
 use super::waiting_lines::GroupAction;
 use crate::session::Session;
+use crate::session::context::Access;
 use crate::session::facts::send_presence;
 
 /// How long before a member was last seen its departure may be dated, in microseconds: an hour. It has come back otherwise.
@@ -48,7 +49,7 @@ impl Session {
             self.departures.begin(core, group);
             // A program of the library would show the message.
             let has_card = |key| core.people.get(key).is_some_and(|person| person.has_card);
-            let is_hidden = core.rosters.entries(group).all(|(key, entry)| !entry.has_left || has_card(key));
+            let is_hidden = core.members(group, |member| !member.is_expected()).all(|(key, _)| has_card(key));
             if is_hidden && core.outside_view(group).next().is_some() {
                 _ = core.endpoint.send(core.now, group, group_codec::encode_extra(&Extra::Departure));
             }
@@ -86,12 +87,9 @@ impl Session {
         let Some(group) = self.core.group_with(ids, key) else {
             return log::info!("dropped a farewell of {from}: it is for none of the user's groups");
         };
-        let (core, people) = (&self.core, &self.core.people);
-        if people.is_successor(key)
-            && !people.is_accepted(key)
-            && !core.is_entitled(group, key)
-            && core.secrets.contains(group)
-        {
+        let is_claim = self.core.people.is_successor(key) && !self.core.people.is_accepted(key);
+        let lacks_key = matches!(self.core.member(group, key).access, Access::Excluded | Access::Unknown);
+        if is_claim && lacks_key {
             return log::info!("dropped a farewell of {from}: its key only claims to be a member's");
         }
         match StoredMessage::decode_all(words) {

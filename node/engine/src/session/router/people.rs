@@ -148,7 +148,7 @@ impl Session {
             }
             Management::Invite(user) => {
                 if let Some(key) = core.people.key(user) {
-                    facts.note_invited(group, key);
+                    facts.note_invited(core, group, key);
                 }
                 let title = core.timeline.title(group).cloned();
                 let line = InvitationLine { title, invitation: core.invitation(group, request.view.order) };

@@ -24,7 +24,7 @@ impl Session {
     pub(super) fn recall(&mut self, user: UserName, key: Option<UserKey>, why: &Recall) {
         let core = &mut self.core;
         // The tracker can't tell the letters of one group from those of the user's other groups.
-        if *why == Recall::Removed && key.is_some_and(|key| core.rosters.lists(key)) {
+        if *why == Recall::Removed && key.is_some_and(|key| core.shares_a_group(key)) {
             return;
         }
         let recalled = self.private.recall(core, user, why);

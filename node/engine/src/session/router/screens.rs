@@ -46,12 +46,10 @@ impl Session {
         let mut members = BTreeMap::<_, Vec<_>>::new();
         for group in core.rosters.groups() {
             let names = members.entry(group).or_default();
-            for (key, entry) in core.rosters.entries(group) {
-                if !entry.has_left || core.rosters.is_here(group, key) {
-                    let chosen = core.people.get(key).and_then(|person| person.display_name.as_ref());
-                    names.push(entry.name.to_string());
-                    names.extend(chosen.map(ToString::to_string));
-                }
+            for (key, entry) in core.members(group, |member| member.is_expected() || member.is_here) {
+                let chosen = core.people.get(key).and_then(|person| person.display_name.as_ref());
+                names.push(entry.name.to_string());
+                names.extend(chosen.map(ToString::to_string));
             }
         }
         members
@@ -137,7 +135,7 @@ impl Session {
         for &group in groups.keys() {
             let users = core.people.iter().map(|(user, _)| user);
             gone.extend(
-                users.filter(|user| core.has_gone(group, *user)).map(|user| (Chat::Group(group), user)),
+                users.filter(|user| core.is_out(group, *user)).map(|user| (Chat::Group(group), user)),
             );
         }
         let present = Present {

@@ -141,7 +141,7 @@ pub(super) fn in_reach(core: &Core, announced: &BTreeSet<UserName>) -> BTreeMap<
             let id = (Chat::User(user), node.incarnation);
             let mut peer = Peer::new(core.now, node, key, None);
             // With a mere acquaintance, the side that has messages begins.
-            let is_member = core.groups.joined().any(|group| core.rosters.get(group, key).is_some());
+            let is_member = core.groups.joined().any(|group| core.member(group, key).belonging.is_listed());
             peer.pull.take_if(|_| !is_member && !core.sort_times.has_messages(id.0));
             // The other user may have asked before, and was not told what has come from another computer since.
             // Or the user was refused, for a new key that was not trusted yet.

@@ -50,7 +50,8 @@ impl Asker {
             Chat::User(user) => correspondent_key(core, user, node).is_some(),
             Chat::Group(group) => {
                 let mut members = core.view(group).into_iter().flat_map(|view| view.members);
-                members.any(|member| member.id.incarnation == node) && core.rosters.get(group, key).is_some()
+                members.any(|member| member.id.incarnation == node)
+                    && core.member(group, key).belonging.is_listed()
             }
         };
         if takes_part { Ok((chat, key)) } else { Err(Answer::Nothing) }
