@@ -7,7 +7,7 @@ use decury::base::id::{MessageId, UserName};
 use decury_model::messages::rows::{Key, Position, SystemLine, UNREAD_MAX};
 use decury_model::records::journal_record::HistoryEntry;
 use decury_model::session::row_query::{MessageRow, Row, RowAnswer, RowQuery, Rows, UnreadMessage};
-use decury_model::timeline::presence::{self, LineFilter};
+use decury_model::timeline::member_lines::{self, LineFilter};
 use rusqlite::{Error, OptionalExtension as _, params};
 
 use super::offers::Offers;
@@ -107,7 +107,7 @@ impl Talk<'_> {
 
         // Lines that a screen shows as one item count once, and no window divides them.
         let found = Vec::from_iter(found);
-        let items = found.chunk_by(|(_, row), (_, next)| presence::belong_together(row, next));
+        let items = found.chunk_by(|(_, row), (_, next)| member_lines::belong_together(row, next));
         let starts: Vec<Place> = items.map(|item| item[0].0).collect();
         let up_to_middle = starts.partition_point(|start| *start <= middle);
         let first = starts.get(up_to_middle.saturating_sub(reach)).copied().unwrap_or(Place::START);

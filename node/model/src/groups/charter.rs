@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 /// The number of entries in a charter, so that it fits one message.
 pub const CHARTER_MAX: usize = 24;
 /// The number of users who get a group's new key.
-pub const ROSTER_MAX: usize = 32;
+pub const KEY_HOLDERS_MAX: usize = 32;
 /// The room for entries that were made at the same time as the last ones.
 const CONCURRENT_MAX: usize = 8;
 /// The number of combinations of removals whose keys are worked out.
@@ -73,10 +73,10 @@ impl Removal {
     /// All releases sign and pass on the same fields, so the key stands among those who stay. That lets it in nowhere, unless
     /// it is also in `gone`. The new key, if it is among them, stands there twice.
     pub fn set_replacement(&mut self, is_successor: impl Fn(UserKey) -> bool) {
-        if self.stay.len() < ROSTER_MAX && !self.gone.contains(&self.key) {
+        if self.stay.len() < KEY_HOLDERS_MAX && !self.gone.contains(&self.key) {
             self.stay.push(self.key);
             self.stay.extend(self.stay.iter().copied().find(|key| is_successor(*key)));
-            self.stay.truncate(ROSTER_MAX);
+            self.stay.truncate(KEY_HOLDERS_MAX);
         }
     }
 
@@ -319,7 +319,7 @@ impl Charter {
 
     pub(crate) fn is_bounded(&self) -> bool {
         let most = CHARTER_MAX + CONCURRENT_MAX;
-        let fits = |removal: &Removal| removal.stay.len() <= ROSTER_MAX && removal.gone.len() <= most;
+        let fits = |removal: &Removal| removal.stay.len() <= KEY_HOLDERS_MAX && removal.gone.len() <= most;
         self.entries.len() <= most && self.all_removals().all(|(_, removal)| fits(removal))
     }
 }

@@ -6,7 +6,7 @@ use decury::base::id::{GroupId, GroupName};
 use decury::identity::{GroupKey, UserKey};
 use serde::{Deserialize, Serialize};
 
-use super::charter::{Charter, ROSTER_MAX};
+use super::charter::{Charter, KEY_HOLDERS_MAX};
 use super::conversation::{Continuation, Conversation, GroupIdentity};
 use super::handover::{Founding, Terms};
 use super::presence::Presence;
@@ -28,7 +28,7 @@ pub struct GroupFacts {
     /// The founder and the removals, if the founder is known.
     pub charter: Option<Charter>,
     /// The users who have been members under the present key, or were promised it.
-    pub roster: BTreeMap<UserKey, Login>,
+    pub key_holders: BTreeMap<UserKey, Login>,
     /// The ids that the group had under earlier keys. Signatures name them.
     pub earlier: BTreeSet<GroupId>,
     /// These are encoded behind all else. Facts that release 0.2.0 has stored lack them.
@@ -44,7 +44,7 @@ pub struct GroupFacts {
 pub struct Details {
     /// The user who has set the title.
     pub title_by: Option<UserKey>,
-    /// When each user of the roster was last in a view, in seconds since 1970. A node has this only in the notes that it sends.
+    /// When each key holder was last in a view, in seconds since 1970. A node has this only in the notes that it sends.
     pub seen: BTreeMap<UserKey, u64>,
     /// The visitors among the users who have the key, or were promised it.
     pub visits: BTreeMap<UserKey, Visit>,
@@ -131,9 +131,9 @@ impl StoredFacts {
 
 impl GroupFacts {
     pub(crate) fn is_bounded(&self) -> bool {
-        let is_small = self.roster.len() <= ROSTER_MAX && self.earlier.len() <= EARLIER_MAX;
+        let is_small = self.key_holders.len() <= KEY_HOLDERS_MAX && self.earlier.len() <= EARLIER_MAX;
         is_small
-            && self.details.seen.len() <= ROSTER_MAX
+            && self.details.seen.len() <= KEY_HOLDERS_MAX
             && self.names.len() <= NAMES_MAX
             && self.charter.as_ref().is_none_or(Charter::is_bounded)
     }

@@ -7,12 +7,12 @@ use decury::base::list::List;
 use decury::identity::{GroupKey, UserKey};
 use serde::{Deserialize, Serialize};
 
-use super::charter::{Charter, ROSTER_MAX};
+use super::charter::{Charter, KEY_HOLDERS_MAX};
 use super::roster::RosterEntry;
 use crate::Login;
 
 /// The users whom a founder invites, with their login names.
-pub type Invited = List<(UserKey, Login), ROSTER_MAX>;
+pub type Invited = List<(UserKey, Login), KEY_HOLDERS_MAX>;
 
 /// What a member knows about the group that it is about to leave for a continuation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,7 +24,7 @@ pub struct Handover {
     /// Proves the removals.
     pub charter: Option<Charter>,
     /// The members who are expected back.
-    pub members: List<(UserKey, RosterEntry), ROSTER_MAX>,
+    pub members: List<(UserKey, RosterEntry), KEY_HOLDERS_MAX>,
 }
 
 /// What comes with an offer. One from release 0.4.0 has none of it.

@@ -8,7 +8,7 @@ use strum::IntoStaticStr;
 use super::presentation::Lifetime::{InDetails, Kept, Standing, UntilDismissed};
 use super::presentation::{Presentation, plain, quiet, warning};
 use crate::base::short_text::DisplayName;
-use crate::groups::charter::ROSTER_MAX;
+use crate::groups::charter::KEY_HOLDERS_MAX;
 use crate::records::journal_record::{ErasedOn, StoreTrouble};
 use crate::{Argument, Chat, Sentence, english, sentence};
 
@@ -213,7 +213,7 @@ impl PeopleNotice {
             ))
             .typing(english!("!verify {user:#} keeps it")),
             PeopleNotice::RosterFull(group, user) => plain(sentence!(
-                "{group} remembers {ROSTER_MAX} users, and {user} has been away longest; after the next \
+                "{group} remembers {KEY_HOLDERS_MAX} users, and {user} has been away longest; after the next \
                  removal, {user} may need a new invitation"
             )),
             PeopleNotice::CharterFull(group) => plain(sentence!(

@@ -106,7 +106,7 @@ fn encode_details(facts: &GroupFacts, room: usize) -> Vec<u8> {
     let encode = |details: &Details| postcard::to_stdvec(details).ok().filter(|bytes| bytes.len() <= room);
     encode(&facts.details).unwrap_or_else(|| {
         let mut details = facts.details.clone();
-        details.visits.retain(|visitor, _| facts.roster.contains_key(visitor));
+        details.visits.retain(|visitor, _| facts.key_holders.contains_key(visitor));
         encode(&details).unwrap_or_default()
     })
 }
@@ -118,7 +118,7 @@ mod tests {
     use decury::identity::{UserKey, UserSecret};
 
     use super::*;
-    use crate::groups::charter::{Charter, Decision, ROSTER_MAX, Removal};
+    use crate::groups::charter::{Charter, Decision, KEY_HOLDERS_MAX, Removal};
     use crate::groups::group_facts::NAMES_MAX;
     use crate::payload::stamp::Stamp;
     use crate::people::signed_name::SignedName;
@@ -131,25 +131,25 @@ mod tests {
         let mut charter =
             Charter::founded(founder.key(), Charter::first_key(founder.key(), [1; 16])).unwrap();
         for n in 0..removals {
-            let (key, stay, gone) = (UserKey([n; 32]), keys(ROSTER_MAX), keys(n.into()));
+            let (key, stay, gone) = (UserKey([n; 32]), keys(KEY_HOLDERS_MAX), keys(n.into()));
             let removal = Removal { key, name, left: GroupId(u64::MAX), secret: [n; 16], stay, gone };
             charter.decide(&founder, Decision::Removal(removal));
         }
-        let roster = keys(ROSTER_MAX).into_iter().map(|key| (key, name)).collect();
+        let key_holders = keys(KEY_HOLDERS_MAX).into_iter().map(|key| (key, name)).collect();
         let earlier = (0..EARLIER_MAX as u64).map(|n| GroupId(u64::MAX - n)).collect();
         let title = (u64::MAX, "🙂".repeat(100).parse().ok());
         let visit = Visit::signed(&founder, HostTag::of(founder.key()));
         let details = Details {
             title_by: Some(founder.key()),
-            seen: keys(ROSTER_MAX).into_iter().map(|key| (key, u32::MAX.into())).collect(),
-            visits: keys(ROSTER_MAX).into_iter().map(|key| (key, visit.clone())).collect(),
+            seen: keys(KEY_HOLDERS_MAX).into_iter().map(|key| (key, u32::MAX.into())).collect(),
+            visits: keys(KEY_HOLDERS_MAX).into_iter().map(|key| (key, visit.clone())).collect(),
         };
         Note::Facts(
             GroupId(1),
             Box::new(GroupFacts {
                 title,
                 charter: Some(charter),
-                roster,
+                key_holders,
                 earlier,
                 details,
                 ..GroupFacts::default()

@@ -12,7 +12,7 @@ use super::reported::Reported;
 use super::seen::Seen;
 use super::{
     Content, Conversation, Delivery, FOLLOWED, File, Flag, Group, GroupInvitation, Item, Membership, Message,
-    NearbyGroup, Person, Route, Scene, Transfer, Window, by_time, lines, mark_crossed, presence,
+    NearbyGroup, Person, Route, Scene, Transfer, Window, by_time, lines, mark_crossed, member_lines,
 };
 use crate::Alerts;
 use crate::base::key_tags;
@@ -279,7 +279,7 @@ impl Drawing<'_> {
         let followed: Vec<MessageId> =
             window.last_ticked(if window.has_end { FOLLOWED } else { 0 }).collect();
         let mut items = Vec::new();
-        for rows in window.rows.chunk_by(presence::belong_together) {
+        for rows in window.rows.chunk_by(member_lines::belong_together) {
             items.push(match &rows[0] {
                 &Row::Line { number, at, ref line } => {
                     let content = lines::content(chat, line, rows, names, blocked);

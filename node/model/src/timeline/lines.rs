@@ -5,7 +5,7 @@ use decury::base::limits::MEMBERS_MAX;
 use decury::endpoint::{HeldMessage, MissingNumber, WaitsFor};
 
 use super::item::Content;
-use super::presence;
+use super::member_lines;
 use crate::messages::rows::{GroupChange, SystemLine};
 use crate::session::row_query::Row;
 use crate::{
@@ -79,7 +79,7 @@ pub(super) fn content(
 ) -> Content {
     let sentence = match line {
         SystemLine::Joined(_) | SystemLine::Left(_) | SystemLine::Away(_) | SystemLine::Lost(_) => {
-            presence::worded(rows)
+            member_lines::worded(rows)
         }
         SystemLine::Titled(user, _) if blocked.contains(user) => sentence!("{user} changed the title"),
         SystemLine::Titled(user, Some(title)) => sentence!("{user} named the group “{title}”"),

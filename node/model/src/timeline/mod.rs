@@ -10,7 +10,7 @@
 //! | unread counts | the store's read mark, and what was seen beyond it (`timeline/seen.rs`) |
 //! | delivery status | stored ranges of receipts |
 //! | messages that have crossed | their stored clocks (`timeline/crossing.rs`) |
-//! | system lines: joins, departures, titles, removals, gaps | the store; `timeline/lines.rs` and `timeline/presence.rs` choose and word them |
+//! | system lines: joins, departures, titles, removals, gaps | the store; `timeline/lines.rs` and `timeline/member_lines.rs` choose and word them |
 //! | members, routes, pending and held messages | the session (`router/screens.rs`) |
 //! | notices about a lasting state | `timeline/standing.rs` |
 //! | answers, errors and other notices | events, which are not part of the scene |
@@ -21,10 +21,10 @@ mod drawing;
 mod excerpt;
 mod item;
 pub mod lines;
+pub mod member_lines;
 mod obstacle;
 mod overview;
 mod pages_seen;
-pub mod presence;
 mod present;
 mod reported;
 mod seen;

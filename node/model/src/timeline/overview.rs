@@ -70,7 +70,7 @@ pub struct Group {
     /// Those who are cut off.
     #[cfg_attr(test, ts(type = "string[]"))]
     pub absent: Vec<UserName>,
-    /// All members who are not here, each with the time of the last presence in microseconds since 1970.
+    /// All members who are not here, each with the time when it last was, in microseconds since 1970.
     #[cfg_attr(test, ts(type = "[string, number][]"))]
     pub away: Vec<(UserName, u64)>,
     /// What to write after an `@` for each member whose name alone would also mention another one.

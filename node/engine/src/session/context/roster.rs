@@ -1,6 +1,6 @@
 //! The members of each group: who is expected back, from where on each may read, and who has a mailbox.
 //!
-//! This table is this computer's own. `GroupFacts::roster` is another one, which members exchange: who has a secret group's key.
+//! This table is this computer's own. Who has a secret group's key is among the group's facts (`facts/key_holders.rs`).
 //! The time of day only orders the entries here. It decides no expiry and no floor.
 
 use std::collections::{BTreeMap, BTreeSet};

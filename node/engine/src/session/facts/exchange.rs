@@ -10,7 +10,7 @@ use decury_model::groups::group_facts::{EARLIER_MAX, GroupFacts};
 use decury_model::payload::note::Note;
 use decury_tracker::client::QuestionFailure;
 
-use super::roster::SECOND;
+use super::key_holders::SECOND;
 use super::{Facts, KnownGroup, reader};
 use crate::session::context::{Access, Core, Effect};
 use crate::session::mail::Outbox;
@@ -34,7 +34,7 @@ impl KnownGroup {
             let seen = if is_here { core.time_of_day() } else { core.rosters.get(group, key)?.seen };
             Some((key, seen / SECOND))
         };
-        facts.details.seen = facts.roster.keys().filter_map(seen).collect();
+        facts.details.seen = facts.key_holders.keys().filter_map(seen).collect();
         Note::Facts(id, Box::new(facts))
     }
 }

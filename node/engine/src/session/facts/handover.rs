@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use decury::base::id::{GroupName, UserName};
 use decury::identity::{GroupKey, UserKey};
 use decury_model::Login;
-use decury_model::groups::charter::{Charter, ROSTER_MAX};
+use decury_model::groups::charter::{Charter, KEY_HOLDERS_MAX};
 use decury_model::groups::handover::{Founding, Handover};
 use decury_model::payload::note::Note;
 
@@ -83,8 +83,8 @@ impl Facts {
         for group in core.groups.joined() {
             let Some(known) = self.groups.get(&group) else { continue };
             let Some(founding) = &known.stored.founding else { continue };
-            let roster = known.stored.facts.roster.iter().map(|(key, name)| (*key, *name));
-            let intruders = Vec::from_iter(roster.filter(|(key, _)| founding.removed.contains(key)));
+            let key_holders = known.stored.facts.key_holders.iter().map(|(key, name)| (*key, *name));
+            let intruders = Vec::from_iter(key_holders.filter(|(key, _)| founding.removed.contains(key)));
             if intruders.is_empty() {
                 continue;
             }
@@ -158,7 +158,7 @@ fn note_latecomers(founding: &mut Founding, core: &Core, entitled: &BTreeSet<Use
         let is_decided = key == core.me || entitled.contains(&key) || founding.passed_over.contains(&key);
         // A thief may have a key that its user has replaced.
         let is_retired = core.people.is_retired(key);
-        let has_room = founding.latecomers.len() < ROSTER_MAX;
+        let has_room = founding.latecomers.len() < KEY_HOLDERS_MAX;
         if !is_decided && !is_retired && has_room {
             founding.latecomers.entry(key).or_insert(entry);
         }

@@ -36,7 +36,7 @@ impl KnownGroup {
     pub(super) fn publish_replacements(&self, core: &mut Core) {
         let facts = &self.stored.facts;
         for (_, removal) in facts.charter.iter().flat_map(|charter| charter.removals()) {
-            if removal.is_replacement() && !facts.roster.contains_key(&removal.key) {
+            if removal.is_replacement() && !facts.key_holders.contains_key(&removal.key) {
                 core.update_people(|people| {
                     people.note_replacement(removal.name, removal.key, removal.successor())
                 });
@@ -129,7 +129,7 @@ impl Facts {
         for (&group, known) in &mut self.groups {
             let facts = &known.stored.facts;
             let is_founder = facts.charter.as_ref().is_some_and(|charter| charter.founder() == old)
-                && facts.roster.get(&old) == Some(&me.into());
+                && facts.key_holders.get(&old) == Some(&me.into());
             let is_from_member = core.member(group, by).access == Access::Entitled;
             if !is_founder || !core.people.is_undecided(old) || !is_from_member {
                 continue;

@@ -7,12 +7,12 @@ mod exchange;
 mod following;
 mod handover;
 mod hearsay;
+mod key_holders;
 mod left_out;
 mod names;
 mod presence;
 mod removal;
 mod retired_keys;
-mod roster;
 mod succession;
 mod title;
 
@@ -127,8 +127,8 @@ impl Facts {
             let mut known = KnownGroup { stored, ..KnownGroup::default() };
             // Release 0.3.0 has stored these times here.
             for (key, seen) in std::mem::take(&mut known.stored.facts.details.seen) {
-                if let Some(&name) = known.stored.facts.roster.get(&key) {
-                    core.note_member(group, key, name, seen.saturating_mul(roster::SECOND));
+                if let Some(&name) = known.stored.facts.key_holders.get(&key) {
+                    core.note_member(group, key, name, seen.saturating_mul(key_holders::SECOND));
                 }
             }
             if let Some(former) = restored.former.get(&group) {
@@ -229,7 +229,7 @@ impl Facts {
             known.enrol_view(core, group, view);
             if let Some(founding) = &mut known.stored.founding {
                 founding.arrived.extend(view.members.iter().filter_map(|member| member.key));
-                founding.arrived.retain(|key| known.stored.facts.roster.contains_key(key));
+                founding.arrived.retain(|key| known.stored.facts.key_holders.contains_key(key));
             }
         }
         if known.stored != before {

@@ -51,8 +51,8 @@ impl KnownGroup {
     ///
     /// A key whose login name has passed to another one is left out, or the two would be shown as look-alikes.
     fn authors(&self, core: &Core, group: GroupName) -> BTreeMap<UserKey, Login> {
-        let GroupFacts { roster, charter, .. } = &self.stored.facts;
-        let mut authors = roster.clone();
+        let GroupFacts { key_holders, charter, .. } = &self.stored.facts;
+        let mut authors = key_holders.clone();
         authors.extend(core.rosters.entries(group).map(|(key, entry)| (key, entry.name)));
         for (_, removal) in charter.iter().flat_map(|charter| charter.removals()) {
             if authors.values().all(|name| *name != removal.name) {

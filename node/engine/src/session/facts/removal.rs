@@ -3,7 +3,7 @@
 use decury::base::id::{GroupId, GroupName, UserName};
 use decury::endpoint::{Correspondent, ViewInfo};
 use decury::identity::UserKey;
-use decury_model::groups::charter::{CHARTER_MAX, Charter, Decision, ROSTER_MAX, Removal};
+use decury_model::groups::charter::{CHARTER_MAX, Charter, Decision, KEY_HOLDERS_MAX, Removal};
 use decury_model::groups::group_facts::GroupFacts;
 use decury_model::groups::invitation_line;
 use decury_model::payload::note::Note;
@@ -39,8 +39,10 @@ impl Request {
     fn users(&self, facts: &GroupFacts) -> Vec<(UserKey, Login)> {
         let mut users: Vec<_> =
             self.view.members.iter().filter_map(|it| Some((it.key?, it.name.into()))).collect();
-        let absent =
-            facts.roster.iter().filter(|(key, _)| self.view.members.iter().all(|it| it.key != Some(**key)));
+        let absent = facts
+            .key_holders
+            .iter()
+            .filter(|(key, _)| self.view.members.iter().all(|it| it.key != Some(**key)));
         users.extend(absent.map(|(key, name)| (*key, *name)));
         users
     }
@@ -97,7 +99,7 @@ impl KnownGroup {
         let replaced =
             self.with_visitors(gone.iter().copied().filter(|key| core.people.has_statement(*key)).collect());
         let removed = &leaving - &replaced;
-        let visitors = self.stored.facts.roster.iter().filter(|(key, _)| removed.contains(key));
+        let visitors = self.stored.facts.key_holders.iter().filter(|(key, _)| removed.contains(key));
         visitors.map(|(&key, &name)| core.people.name_of(name, key)).collect()
     }
 }
@@ -140,9 +142,9 @@ impl Facts {
         let left_out = self.groups.get(&group).into_iter().flat_map(|known| known.left_out(core, group));
         let mut users = request.users(facts).into_iter().chain(left_out);
         let listed = users.find(|&(key, name)| core.people.name_of(name, key) == user).map(|(key, _)| key);
-        // A user whom a full roster has dropped may still have the key.
+        // A user whom a full list has dropped may still have the key.
         let may_have_key =
-            |key: &UserKey| facts.roster.len() == ROSTER_MAX || charter.staying().contains(key);
+            |key: &UserKey| facts.key_holders.len() == KEY_HOLDERS_MAX || charter.staying().contains(key);
         let Some(key) = listed.or_else(|| core.people.key(user).filter(may_have_key)) else {
             return Err((ErrorCode::NoSuchUser, sentence!("{user} is no member of {group}")));
         };
@@ -222,7 +224,7 @@ impl Facts {
         stay.retain(|(other, _)| {
             !out.contains(other) && core.belonging_unless_retired(group, *other) != Belonging::Removed
         });
-        stay.truncate(ROSTER_MAX);
+        stay.truncate(KEY_HOLDERS_MAX);
         let (left, secret) = (core.group_id(group, request.view.order), core.secrets.random());
         let (keys, gone) = (stay.iter().map(|(key, _)| *key).collect(), charter.removed_so_far());
         let mut removal = Removal { key, name, left, secret, stay: keys, gone };
@@ -231,7 +233,7 @@ impl Facts {
         }
         charter.decide(core.letters.user(), Decision::Removal(removal));
         let visitors = known.dismiss_visitors(core, group, &charter);
-        known.stored.facts.roster = stay.iter().copied().collect();
+        known.stored.facts.key_holders = stay.iter().copied().collect();
         // A retired key that stays gets the news from the other members.
         stay.retain(|(key, _)| *key != core.me && !core.people.is_retired(*key));
         let is_absent = |key: UserKey| request.view.members.iter().all(|member| member.key != Some(key));
@@ -327,7 +329,7 @@ impl Facts {
         if let Some(new) = charter.key().filter(|new| *new != key).zip(core.secrets.order(group)) {
             visitors = known.dismiss_visitors(core, group, &charter);
             let (staying, id) = (charter.staying(), new.0.group(new.1));
-            known.stored.facts.roster.retain(|key, _| staying.contains(key));
+            known.stored.facts.key_holders.retain(|key, _| staying.contains(key));
             known.enrol_theirs(core, group, theirs, |key| staying.contains(key));
             known.succeed(theirs.earlier.iter().copied().filter(|earlier| *earlier != id));
         }

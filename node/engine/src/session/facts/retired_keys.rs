@@ -28,7 +28,7 @@ impl KnownGroup {
     fn other_admins(&self, core: &Core, group: GroupName, charter: &Charter) -> Vec<UserName> {
         let is_expected =
             |key| matches!(core.member(group, key).belonging, Belonging::Retired | Belonging::Expected);
-        let admins = self.stored.facts.roster.iter().filter(|(key, _)| charter.may_remove(**key));
+        let admins = self.stored.facts.key_holders.iter().filter(|(key, _)| charter.may_remove(**key));
         let others = admins.filter(|(key, _)| is_expected(**key) && !core.people.is_own(**key));
         others.map(|(&key, &name)| core.people.person_of(name, key)).collect()
     }

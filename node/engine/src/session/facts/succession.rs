@@ -9,7 +9,7 @@ use decury::base::id::{GroupName, UserName};
 use decury::endpoint::ViewInfo;
 use decury::identity::{GroupKey, UserKey};
 use decury::order::Order;
-use decury_model::groups::charter::{Charter, Decision, ROSTER_MAX};
+use decury_model::groups::charter::{Charter, Decision, KEY_HOLDERS_MAX};
 use decury_model::groups::conversation::Continuation;
 use decury_model::groups::handover::Founding;
 use decury_model::groups::invitation::SECRET_NAME_MAX;
@@ -52,7 +52,7 @@ impl KnownGroup {
                 Some(host) => own.contains(&host),
                 None => core.member(group, *key).access == Access::Entitled && !shunned.contains(key),
             };
-            let promised = facts.roster.iter().filter(|(key, _)| is_promised(key));
+            let promised = facts.key_holders.iter().filter(|(key, _)| is_promised(key));
             absent.extend(promised.map(|(&key, &name)| core.people.name_of(name, key)));
             let outsiders = core.members(group, |member| member.access != Access::Entitled);
             let successors = outsiders.filter(|(key, _)| core.people.is_accepted(*key));
@@ -180,11 +180,11 @@ impl Facts {
         });
         invited.retain(|user| is_renewal || !core.people.is_blocked(*user, None));
         // An invitation must reach the member, and no other user of that name.
-        for (&key, &name) in &known.stored.facts.roster {
+        for (&key, &name) in &known.stored.facts.key_holders {
             core.update_people(|people| people.know(name, key));
         }
         let mut staying = BTreeMap::new();
-        for &user in invited.iter().take(ROSTER_MAX - 1) {
+        for &user in invited.iter().take(KEY_HOLDERS_MAX - 1) {
             core.meet_absent(user);
             staying.extend(core.people.key(user).map(|key| (key, user.into())));
         }
@@ -244,8 +244,8 @@ impl Facts {
         known.has_overflowed = false;
         let facts = &mut known.stored.facts;
         facts.charter = Charter::founded(founder, key);
-        facts.roster = staying;
-        facts.roster.insert(core.me, core.config.name.into());
+        facts.key_holders = staying;
+        facts.key_holders.insert(core.me, core.config.name.into());
         // A visitor names her host anew in the first view, since that one may have another key by now.
         facts.details.visits.remove(&core.me);
         // The new charter needs half of the room for its own ids.
@@ -254,7 +254,7 @@ impl Facts {
         known.note_own_id(core.group_id(group, order));
         known.told.clear();
         // No successor inherits a place in a group that the old key has never been in.
-        core.strike_off(group, |key, _| !known.stored.facts.roster.contains_key(&key));
+        core.strike_off(group, |key, _| !known.stored.facts.key_holders.contains_key(&key));
         core.change_key(group, key, order);
         known.save(core, group);
         core.push(Effect::Rekeyed(group));

@@ -1,7 +1,7 @@
 //! Tests of removals, visitors and blocks in a secret group without a tracker, also once its tables are full.
 
 use decury::identity::GroupKey;
-use decury_model::groups::charter::{CHARTER_MAX, ROSTER_MAX};
+use decury_model::groups::charter::{CHARTER_MAX, KEY_HOLDERS_MAX};
 use decury_model::{Management, PeopleCommand, PeopleNotice};
 use decury_model::{in_group, in_private};
 
@@ -173,7 +173,7 @@ fn a_full_roster_drops_who_was_away_longest_and_says_so() {
     stop(&mut world, BOB);
     world.pass(2 * SECOND);
     let mut last = 0;
-    for number in 1..ROSTER_MAX {
+    for number in 1..KEY_HOLDERS_MAX {
         last = enter(&mut world, &format!("user{number}"), ANN, None);
         stop(&mut world, last);
     }
@@ -190,7 +190,7 @@ fn a_full_roster_drops_who_was_away_longest_and_says_so() {
 fn a_full_roster_drops_those_who_have_left_before_one_who_is_only_away() {
     let mut world = camp();
     stop(&mut world, CID);
-    for number in 1..ROSTER_MAX {
+    for number in 1..KEY_HOLDERS_MAX {
         let user = enter(&mut world, &format!("user{number}"), ANN, None);
         super::stories::run(&mut world, user, "!e camp");
         stop(&mut world, user);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use decury::base::id::{GroupName, UserName};
 use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
-use decury_model::groups::charter::{Charter, ROSTER_MAX};
+use decury_model::groups::charter::{Charter, KEY_HOLDERS_MAX};
 use decury_model::groups::group_facts::{GroupFacts, StoredFacts};
 use decury_model::people::visit::{HostTag, Visit};
 use decury_model::{Login, MembershipNotice, PeopleNotice};
@@ -32,7 +32,7 @@ impl KnownGroup {
         let StoredFacts { facts, presences, .. } = &self.stored;
         // A removed user who has the present key has come back with a new invitation.
         let gone = facts.charter.iter().flat_map(Charter::gone);
-        let removed = self.with_visitors(gone.filter(|key| !facts.roster.contains_key(key)).collect());
+        let removed = self.with_visitors(gone.filter(|key| !facts.key_holders.contains_key(key)).collect());
         let departed = presences.values().filter(|presence| !presence.is_in);
         Published {
             earlier: facts.earlier.iter().copied().collect(),
@@ -44,8 +44,8 @@ impl KnownGroup {
     }
 
     fn listed(&self) -> BTreeSet<UserKey> {
-        let GroupFacts { charter, roster, .. } = &self.stored.facts;
-        charter.iter().flat_map(Charter::staying).chain(roster.keys().copied()).collect()
+        let GroupFacts { charter, key_holders, .. } = &self.stored.facts;
+        charter.iter().flat_map(Charter::staying).chain(key_holders.keys().copied()).collect()
     }
 
     /// Returns the other users who are entitled to the present key, with their login names.
@@ -54,7 +54,7 @@ impl KnownGroup {
         core: &Core,
         group: GroupName,
     ) -> impl Iterator<Item = (UserKey, Login)> {
-        let holders = self.stored.facts.roster.iter().map(|(key, name)| (*key, *name));
+        let holders = self.stored.facts.key_holders.iter().map(|(key, name)| (*key, *name));
         holders.filter(move |&(key, _)| key != core.me && core.member(group, key).access == Access::Entitled)
     }
 
@@ -93,10 +93,10 @@ impl KnownGroup {
 
     /// Notes the members of a view.
     pub(super) fn enrol_view(&mut self, core: &mut Core, group: GroupName, view: &ViewInfo) {
-        let GroupFacts { roster, details, .. } = &mut self.stored.facts;
+        let GroupFacts { key_holders, details, .. } = &mut self.stored.facts;
         for member in &view.members {
             if let Some(key) = member.key {
-                roster.entry(key).or_insert(member.name.into());
+                key_holders.entry(key).or_insert(member.name.into());
             }
         }
         if let Some(host) = core.config.host {
@@ -105,21 +105,21 @@ impl KnownGroup {
                 .entry(core.me)
                 .or_insert_with(|| Visit::signed(core.letters.user(), HostTag::of(host)));
         }
-        for user in self.trim_roster(core, group) {
+        for user in self.trim_key_holders(core, group) {
             self.report_dropped(core, group, user);
         }
     }
 
     /// Notes a user who is promised the key.
     pub(super) fn enrol(&mut self, core: &mut Core, group: GroupName, name: Login, key: UserKey) {
-        self.stored.facts.roster.insert(key, name);
+        self.stored.facts.key_holders.insert(key, name);
         core.note_member(group, key, name, core.time_of_day());
-        for user in self.trim_roster(core, group) {
+        for user in self.trim_key_holders(core, group) {
             self.report_dropped(core, group, user);
         }
     }
 
-    /// Notes those users of another member's roster for whom `counts` is true.
+    /// Notes those of another member's key holders for whom `counts` is true.
     pub(super) fn enrol_theirs(
         &mut self,
         core: &mut Core,
@@ -127,25 +127,25 @@ impl KnownGroup {
         theirs: &GroupFacts,
         counts: impl Fn(&UserKey) -> bool,
     ) {
-        let roster = &mut self.stored.facts.roster;
-        let before = roster.clone();
-        for (&key, &name) in theirs.roster.iter().filter(|(key, _)| counts(key)) {
-            roster.entry(key).or_insert(name);
+        let key_holders = &mut self.stored.facts.key_holders;
+        let before = key_holders.clone();
+        for (&key, &name) in theirs.key_holders.iter().filter(|(key, _)| counts(key)) {
+            key_holders.entry(key).or_insert(name);
             if let Some(seen) = theirs.details.seen.get(&key) {
                 // A clock that is ahead must not keep a user here for ever.
                 core.note_member(group, key, name, core.time_of_day().min(seen.saturating_mul(SECOND)));
             }
         }
-        for user in self.trim_roster(core, group) {
+        for user in self.trim_key_holders(core, group) {
             if before.contains_key(&user.0) {
                 self.report_dropped(core, group, user);
             }
         }
     }
 
-    /// Drops former members, and then those who have been away longest, until the roster fits, and returns them.
-    fn trim_roster(&mut self, core: &Core, group: GroupName) -> Vec<(UserKey, Login)> {
-        let GroupFacts { roster, charter, .. } = &mut self.stored.facts;
+    /// Drops former members, and then those who have been away longest, until the list fits, and returns them.
+    fn trim_key_holders(&mut self, core: &Core, group: GroupName) -> Vec<(UserKey, Login)> {
+        let GroupFacts { key_holders, charter, .. } = &mut self.stored.facts;
         let rank = |&key: &UserKey| {
             let has_office = charter.as_ref().is_some_and(|charter| charter.may_remove(key));
             let member = core.member(group, key);
@@ -154,10 +154,10 @@ impl KnownGroup {
             (key == core.me || member.is_here, has_office, !is_former, seen)
         };
         let mut dropped = Vec::new();
-        while roster.len() > ROSTER_MAX
-            && let Some(oldest) = roster.keys().copied().min_by_key(rank)
+        while key_holders.len() > KEY_HOLDERS_MAX
+            && let Some(oldest) = key_holders.keys().copied().min_by_key(rank)
         {
-            dropped.extend(roster.remove_entry(&oldest));
+            dropped.extend(key_holders.remove_entry(&oldest));
         }
         dropped
     }
@@ -173,10 +173,10 @@ impl KnownGroup {
 
     /// Tells a user who may remove others about the removed users who have come back since.
     pub(super) fn report_returned(&mut self, core: &mut Core, group: GroupName, before: &GroupFacts) {
-        let GroupFacts { charter, roster, .. } = &self.stored.facts;
+        let GroupFacts { charter, key_holders, .. } = &self.stored.facts;
         let Some(charter) = charter.as_ref().filter(|charter| charter.may_remove(core.me)) else { return };
-        for key in charter.gone().into_iter().filter(|key| !before.roster.contains_key(key)) {
-            if let Some(&name) = roster.get(&key)
+        for key in charter.gone().into_iter().filter(|key| !before.key_holders.contains_key(key)) {
+            if let Some(&name) = key_holders.get(&key)
                 && !self.invited_back.remove(&key)
             {
                 core.report_change(
