@@ -85,27 +85,6 @@ pub enum FileRecord {
     OwnFilesCopied,
 }
 
-impl FileRecord {
-    /// Whether the store may change the state or the path of offers that it already has.
-    pub(crate) fn can_change_offers(&self) -> bool {
-        match self {
-            FileRecord::State(_) | FileRecord::Damaged(_) | FileRecord::Removed(_) | FileRecord::Found(_) => {
-                true
-            }
-            FileRecord::Copy(FileCopy { shelf, .. }) | FileRecord::CopyGone(_, shelf) => {
-                *shelf == Shelf::Kept
-            }
-            FileRecord::Offered(_)
-            | FileRecord::Fetched(_)
-            | FileRecord::Shared(_)
-            | FileRecord::Read(_)
-            | FileRecord::Refused(_)
-            | FileRecord::StraysDeleted
-            | FileRecord::OwnFilesCopied => false,
-        }
-    }
-}
-
 /// A question about offers or copies.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FileQuery {

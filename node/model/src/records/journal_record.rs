@@ -283,36 +283,6 @@ impl JournalRecord {
             _ => None,
         }
     }
-
-    /// Whether messages may look different after this record, although it names no conversation.
-    pub(crate) fn can_change_any_chat(&self) -> bool {
-        match self {
-            Self::File(record) => record.can_change_offers(),
-            // A private message shows as waiting for as long as it is in the outbox.
-            Self::Settled { .. } => true,
-            _ => false,
-        }
-    }
-
-    /// Returns the conversation that looks different after this record.
-    pub(crate) fn changed_chat(&self) -> Option<Chat> {
-        match *self {
-            Self::Line { group, .. }
-            | Self::Synced { group }
-            | Self::Renamed { from: group, .. }
-            | Self::Attributed(group, ..)
-            | Self::Voided(group, ..)
-            | Self::Trusted(group, ..) => Some(Chat::Group(group)),
-            Self::Filed(_, user) => Some(Chat::User(user)),
-            Self::Misplaced(ref misplaced) => Some(Chat::User(misplaced.holder)),
-            Self::Accepted(Accepted { chat, .. })
-            | Self::Moved(chat, _)
-            | Self::Receipt { chat, .. }
-            | Self::Read { chat, .. }
-            | Self::ReadElsewhere { chat, .. } => Some(chat),
-            _ => None,
-        }
-    }
 }
 
 /// A request for earlier messages.

@@ -23,6 +23,7 @@ mod item;
 pub mod lines;
 pub mod member_lines;
 mod obstacle;
+mod outdated;
 mod overview;
 mod pages_seen;
 mod present;
@@ -54,6 +55,7 @@ use crate::session::mentions::Me;
 use crate::session::row_query::{Row, RowAnswer, RowQuery, Rows};
 use crate::{Chat, JournalRecord, Language, Notice, SessionEvent, Title, sentence};
 use drawing::Drawing;
+use outdated::Outdated;
 use reported::Reported;
 use seen::Seen;
 
@@ -205,22 +207,21 @@ impl Timeline {
 
     /// Notes a record on its way to the store.
     pub fn handle_record(&mut self, record: &JournalRecord) {
-        if record.can_change_any_chat() {
-            self.is_stale = true;
-            self.changed.extend(self.screens.values().filter_map(|screen| Some(screen.position?.chat)));
-        }
-        // A profile changes without an event.
-        self.is_stale |= matches!(record, JournalRecord::Person(_));
         if matches!(record, JournalRecord::Accepted(_)) {
             self.arrivals += 1;
         }
-        if let JournalRecord::Erased(..) = record {
-            self.note_deletion();
+        match Outdated::by(record) {
+            Outdated::Nothing => return,
+            Outdated::Present => {}
+            // The next reader gets all rows anyway.
+            Outdated::Chat(_) if self.reader.is_none() => return,
+            Outdated::Chat(chat) => _ = self.changed.insert(chat),
+            Outdated::AnyChat => {
+                self.changed.extend(self.screens.values().filter_map(|screen| Some(screen.position?.chat)));
+            }
+            Outdated::Everything => self.note_deletion(),
         }
-        if let Some(chat) = record.changed_chat().filter(|_| self.reader.is_some()) {
-            self.is_stale = true;
-            self.changed.insert(chat);
-        }
+        self.is_stale = true;
     }
 
     /// Notes that the store has fewer messages.
