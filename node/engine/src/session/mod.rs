@@ -464,7 +464,6 @@ impl Session {
         let mut event = self.next_event()?;
         self.core.add_names(&mut event);
         self.files.note_event(&mut self.core, &event);
-        self.groups.note_shown(&event);
         self.shown.report(now, &event);
         self.progress.report(now, &event);
         self.notifications.report(&self.core, &event);

@@ -320,6 +320,10 @@ impl<'a> Batch<'a> {
             JournalRecord::ParcelDropped(id) => self.execute("DELETE FROM parcels WHERE id = ?", [id]),
             &JournalRecord::Roster { group, key, entry } => self.roster(group, key, entry),
             JournalRecord::Line { group, line } => self.line(*group, line),
+            &JournalRecord::KeyInUse { group, sort_time } => {
+                let talk = self.talk(Chat::Group(group))?;
+                talk.map_or(Ok(()), |talk| talk.lift_key_changes(time_column(sort_time)))
+            }
             &JournalRecord::Receipt { chat, user, range, receipt } => {
                 self.talk(chat)?.map_or(Ok(()), |talk| talk.add_receipt(self.me, user, range, receipt))
             }

@@ -81,6 +81,14 @@ impl Talk<'_> {
         Ok(number)
     }
 
+    /// Moves the lines about removals and new keys above the message with this sort time, if they stand below it.
+    pub(super) fn lift_key_changes(self, sort_time: i64) -> Result<(), Error> {
+        let sql = "UPDATE lines SET sort_time = ?2 - 1 WHERE message >> 40 = ?1 AND sort_time >= ?2
+                   AND coalesce(content -> '$.change.removed', content -> '$.change.rekeyed', content -> '$.change.new_key')
+                       IS NOT NULL";
+        self.execute(sql, [self.number, sort_time])
+    }
+
     /// Whether there is more of a conversation than its horizon. After a deletion, that takes a new line.
     fn has_begun(self) -> Result<bool, Error> {
         let sql = "SELECT 1 FROM talks WHERE number = ?1 AND (kind = 0 OR last > moved AND erased = 0

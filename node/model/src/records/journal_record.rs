@@ -203,6 +203,8 @@ pub enum JournalRecord {
         /// What has happened.
         line: SystemLine,
     },
+    /// A message with this sort time was written under a group's present key, and so after the changes that have led to that.
+    KeyInUse { group: GroupName, sort_time: u64 },
     /// Messages of this node's user have come further.
     Receipt {
         chat: Chat,

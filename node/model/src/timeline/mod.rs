@@ -261,11 +261,6 @@ impl Timeline {
         self.is_stale = true;
     }
 
-    /// Returns the members that the screens list as cut off.
-    pub fn absent(&self, group: GroupName) -> &[UserName] {
-        self.reported.groups.get(&group).map_or(&[], |group| &group.absent)
-    }
-
     /// Returns a group's title, if it has one.
     pub fn title(&self, group: GroupName) -> Option<&Title> {
         self.reported.groups.get(&group)?.title.as_ref()

@@ -37,6 +37,7 @@ impl Outdated {
             Record::Settled { .. } => Outdated::AnyChat,
 
             Record::Line { group, .. }
+            | Record::KeyInUse { group, .. }
             | Record::Synced { group }
             | Record::Renamed { from: group, .. }
             | Record::Attributed(group, ..)

@@ -191,6 +191,18 @@ impl Core {
         self.rosters.entries(group).filter(move |(key, _)| test(self.member(group, *key)))
     }
 
+    /// Returns the users whom people count as a group's members: those who are expected back, and the others while they stay.
+    pub(crate) fn company(&self, group: GroupName) -> impl Iterator<Item = (UserKey, RosterEntry)> {
+        self.rosters.entries(group).filter(move |&(key, _)| {
+            let member = self.member(group, key);
+            match member.belonging {
+                Belonging::Expected => true,
+                Belonging::Known => member.is_here || self.rosters.is_staying(group, key),
+                Belonging::Retired | Belonging::Removed | Belonging::Left | Belonging::Unheard => false,
+            }
+        })
+    }
+
     /// Returns the users who are expected back in any group.
     pub(crate) fn expected(&self) -> BTreeSet<UserKey> {
         let members = self.rosters.groups().flat_map(|group| self.members(group, Member::is_expected));

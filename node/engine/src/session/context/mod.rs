@@ -17,6 +17,7 @@ mod labels;
 mod letter_keys;
 mod listing;
 mod member;
+mod member_lines;
 mod offer_numbers;
 mod own_nodes;
 mod part;

@@ -162,6 +162,21 @@ impl Core {
         nodes
     }
 
+    /// Notes where another computer of the user is, and who has come and gone there.
+    pub(crate) fn take_status(&mut self, node: Incarnation, status: Status) {
+        let Some(own) = self.devices.nodes.get_mut(&node) else { return };
+        let before = own.clone();
+        own.status = Some(status.clone());
+        for (id, users) in status.groups.iter() {
+            let Some(group) = self.rosters.groups().find(|group| self.rosters.id(*group) == Some(*id)) else {
+                continue;
+            };
+            for &key in before.company(*id).unwrap_or_default().iter().chain(users.iter()) {
+                self.set_staying(group, key, users.contains(&key));
+            }
+        }
+    }
+
     /// Returns the users who are in a group with another computer of this user.
     pub(crate) fn company_elsewhere(&self, group: GroupName) -> impl Iterator<Item = UserKey> {
         let id = self.rosters.id(group);

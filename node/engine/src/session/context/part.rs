@@ -1,6 +1,5 @@
 //! The interface between a session and its parts.
 
-use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 use bytes::Bytes;
@@ -10,7 +9,6 @@ use decury::identity::{GroupKey, UserKey};
 use decury::machine::Wakeup;
 use decury::order::Order;
 use decury_model::base::obstacle::AbsenceCause;
-use decury_model::groups::roster::Roster;
 use decury_model::messages::erasure::Erasure;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::note::Note;
@@ -21,6 +19,7 @@ use decury_model::{Chat, DisplayName, FileNote, FileOffer, Login};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
 use super::Core;
+use super::member_lines::Census;
 
 /// A part with deadlines or pending work. The session calls each method on all such parts.
 pub(crate) trait Part {
@@ -52,8 +51,8 @@ pub(crate) enum Effect {
     OwnFilesDue,
     /// A join has failed.
     JoinFailed(GroupName),
-    /// A group's roster has taken in that of another node. Before, it had these entries.
-    RosterMerged(GroupName, Roster),
+    /// A group's roster has taken in that of another node. Before, it had these members.
+    RosterMerged(GroupName, Census),
     /// This node is no longer in a group, nor on its way there.
     GroupOver(GroupName),
     /// Private messages wait for a user who is out of reach. [`Effect::Located`] follows.
@@ -101,8 +100,6 @@ pub(crate) enum Effect {
     Outdated(SocketAddr),
     /// A group has a new key, and this node must join it under that key.
     Follow(GroupName, Order),
-    /// The founder of a group's continuation has invited these members too.
-    CarriedOver(GroupName, BTreeSet<UserKey>),
     /// A group has a new key, or other users are entitled to it.
     Rekeyed(GroupName),
     /// This node's user has been removed from a group.

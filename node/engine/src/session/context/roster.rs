@@ -9,7 +9,7 @@ use std::time::Duration;
 use decury::base::id::{GroupId, GroupName, Incarnation, MemberId, UserName, ViewId};
 use decury::base::stamp;
 use decury::base::time::Instant;
-use decury::endpoint::{Endpoint, ViewInfo};
+use decury::endpoint::{Cause, Endpoint, ViewInfo};
 use decury::identity::UserKey;
 use decury::order::Order;
 use decury_model::groups::roster::{AwayMember, ROSTER_ENTRIES, Roster, RosterEntry};
@@ -46,6 +46,8 @@ pub(super) struct GroupRoster {
     view: Option<CurrentView>,
     /// The nodes that have been in a view, and have not shown a card yet. They may have gone again.
     unrecognised: BTreeMap<UserKey, Incarnation>,
+    /// The users who are not expected back, but have been with one of the user's computers in this run, and were not seen to leave.
+    staying: BTreeSet<UserKey>,
     /// The users who have announced a departure but are in the view, with the time of that news. After a sleep the view
     /// is stale. Otherwise they have come back since.
     doubted: BTreeMap<UserKey, Instant>,
@@ -55,6 +57,8 @@ pub(super) struct GroupRoster {
     avoided: BTreeMap<UserKey, ViewId>,
     /// Whether the user has come back after leaving for good, and has not caught up since.
     is_rejoined: bool,
+    /// Whether this node is new in the group, and has not got a member's roster yet.
+    awaits_first: bool,
     /// Whether catching up has left a gap, and no sync has ended since. The store may then end years before a member has
     /// joined, and so cannot give that member a floor by itself.
     is_behind: bool,
@@ -78,10 +82,12 @@ impl GroupRoster {
             ticket: None,
             view: None,
             unrecognised: BTreeMap::new(),
+            staying: BTreeSet::new(),
             doubted: BTreeMap::new(),
             departing: BTreeMap::new(),
             avoided: BTreeMap::new(),
             is_rejoined: false,
+            awaits_first: false,
             is_behind: false,
         }
     }
@@ -139,6 +145,16 @@ impl Rosters {
 
     pub(crate) fn groups(&self) -> impl Iterator<Item = GroupName> {
         self.0.keys().copied()
+    }
+
+    /// Notes that this node does not know yet who is in a group.
+    pub(crate) fn await_first(&mut self, group: GroupName) {
+        self.0.entry(group).and_modify(|known| known.awaits_first = true);
+    }
+
+    /// Returns whether a roster that has come is the first one since then.
+    pub(crate) fn take_awaited(&mut self, group: GroupName) -> bool {
+        self.0.get_mut(&group).is_some_and(|known| std::mem::take(&mut known.awaits_first))
     }
 
     /// Notes that catching up has left a gap.
@@ -202,6 +218,10 @@ impl Rosters {
         self.view(group).is_some_and(|view| view.users.contains_key(&key))
     }
 
+    pub(super) fn is_staying(&self, group: GroupName, key: UserKey) -> bool {
+        self.0.get(&group).is_some_and(|known| known.staying.contains(&key))
+    }
+
     /// In a full table, the entry with the lowest rank makes room.
     fn rank(&self, group: GroupName, (key, entry): (UserKey, RosterEntry)) -> (bool, bool, u64) {
         (self.is_here(group, key), !entry.has_left || entry.ticket.is_some(), entry.seen)
@@ -233,6 +253,9 @@ impl Core {
         let Some(known) = self.rosters.0.get_mut(&group) else { return };
         known.entries.remove(&key);
         known.entries.extend(entry.map(|entry| (key, entry)));
+        if entry.is_none_or(|entry| !entry.has_left) {
+            known.staying.remove(&key);
+        }
         self.append(JournalRecord::Roster { group, key, entry });
         if let (None, Some(entry)) = (before, entry) {
             self.tell_namesakes_apart(group, entry.name);
@@ -302,8 +325,19 @@ impl Core {
         }
     }
 
+    /// Notes that a user has come into a view of one of the user's computers, or has left the group.
+    pub(crate) fn set_staying(&mut self, group: GroupName, key: UserKey, is_staying: bool) {
+        let is_expected = self.member(group, key).is_expected();
+        let Some(known) = self.rosters.0.get_mut(&group) else { return };
+        if is_staying && !is_expected {
+            known.staying.insert(key);
+        } else {
+            known.staying.remove(&key);
+        }
+    }
+
     /// Begins a group's next view, or notes that this node is in none.
-    pub(crate) fn enrol_view(&mut self, group: GroupName, view: Option<&ViewInfo>) {
+    pub(crate) fn enrol_view(&mut self, group: GroupName, view: Option<&ViewInfo>, cause: Cause) {
         let (today, me) = (self.time_of_day(), self.me);
         let members = view.iter().flat_map(|view| &view.members);
         let others: Vec<_> =
@@ -330,15 +364,25 @@ impl Core {
                     .0
                     .entry(group)
                     .and_modify(|known| _ = known.unrecognised.insert(key, member.id.incarnation));
+                self.set_staying(group, key, true);
                 self.tell_namesakes_apart(group, member.name.into());
             }
         }
         for key in before.into_keys() {
             self.change_entry(group, key, |entry| entry.seen = today);
+            match cause {
+                Cause::Leave | Cause::Join => self.set_staying(group, key, false),
+                // The user is only cut off.
+                Cause::Merge | Cause::Suspected => {}
+            }
             let heard = self.rosters.0.get_mut(&group).and_then(|known| known.doubted.remove(&key));
             if heard.is_some_and(|heard| self.now.since(heard) <= STALE_FOR) {
                 self.note_departure(group, key, None, today);
             }
+        }
+        // The other computers may have said where they are before this one was in the group.
+        for key in Vec::from_iter(self.company_elsewhere(group)) {
+            self.set_staying(group, key, true);
         }
         for key in departed {
             self.report_departure(group, key);
@@ -492,6 +536,7 @@ impl Core {
             return;
         }
         self.expect_back(group, key, false);
+        self.set_staying(group, key, false);
         // A roster with an earlier time does not bring the user back.
         let seen = at.min(self.time_of_day()).max(entry.seen);
         self.set_entry(group, key, Some(RosterEntry { has_left: true, ticket: None, seen, ..entry }));

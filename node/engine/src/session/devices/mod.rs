@@ -263,9 +263,7 @@ impl Devices {
     /// Handles the status of a node that has the user's key.
     pub(crate) fn handle_status(&mut self, core: &mut Core, node: Incarnation, status: Status) {
         self.repeat_erasures(core, node, &status);
-        if let Some(own) = core.devices.nodes.get_mut(&node) {
-            own.status = Some(status);
-        }
+        core.take_status(node, status);
         core.timeline.note_change();
         core.push(Effect::ShareFacts);
         core.push(Effect::ShareSubscribers);

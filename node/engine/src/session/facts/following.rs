@@ -302,11 +302,13 @@ impl Facts {
         for (member, name) in known.remaining(core, group).into_iter().filter(|(member, _)| *member != by) {
             core.push(Effect::Announce(name, member, Box::new(note.clone())));
         }
-        self.replace_key(core, group, (key, order), by, [(by, entry.name)].into());
+        // Those who are invited stay members, also before they have followed.
+        let invited = terms.iter().flat_map(|terms| terms.invited.iter().copied());
+        let staying = invited.chain([(by, entry.name)]).collect();
+        self.replace_key(core, group, (key, order), by, staying);
         core.expect_back(group, by, true);
         core.report_change(re, MembershipNotice::Followed(group, founder));
         if let Some(Terms { invited, .. }) = terms {
-            core.push(Effect::CarriedOver(group, invited.iter().map(|(key, _)| *key).collect()));
             let others = invited
                 .iter()
                 .filter(|(key, _)| *key != core.me)

@@ -8,6 +8,7 @@ mod following;
 mod handover;
 mod hearsay;
 mod key_holders;
+mod late_news;
 mod left_out;
 mod names;
 mod presence;
@@ -17,6 +18,7 @@ mod succession;
 mod title;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::Range;
 
 use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::endpoint::{Correspondent, ViewInfo};
@@ -77,6 +79,8 @@ struct KnownGroup {
     answered_here: BTreeSet<UserKey>,
     /// The removed users whom this user has invited again in this run. Their return needs no warning.
     invited_back: BTreeSet<UserKey>,
+    /// The sort times of the messages that may belong below the line about the last change of the key, and would stand above it.
+    around_key_change: Range<u64>,
 }
 
 /// Returns a user's node and key, if the node is in reach and reads notes.

@@ -9,7 +9,7 @@ use decury_model::groups::invitation_line;
 use decury_model::payload::note::Note;
 use decury_model::payload::parcel::ParcelContent;
 use decury_model::timeline::Roles;
-use decury_model::{ErrorCode, KeyNotice, Login, PeopleNotice};
+use decury_model::{Chat, ErrorCode, KeyNotice, Login, PeopleNotice};
 use decury_model::{Sentence, sentence};
 
 use super::{Facts, KnownGroup, reader};
@@ -388,6 +388,7 @@ impl Facts {
             core.report_change(re, PeopleNotice::Admin(group, core.people.name_of(name, key)));
         }
         let Some((key, order)) = moved else { return };
+        known.around_key_change = core.sort_times.highest_in(Chat::Group(group))..u64::MAX;
         core.change_key(group, key, order);
         core.push(Effect::Rekeyed(group));
         let mut unreported = charter.gone();

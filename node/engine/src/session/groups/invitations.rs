@@ -79,6 +79,9 @@ impl Groups {
     pub(crate) fn note_members(&mut self, core: &mut Core, group: GroupName, view: &ViewInfo) {
         if view.members.len() > 1 {
             self.note_shared(group);
+            if self.is_pending(group) {
+                core.rosters.await_first(group);
+            }
             self.end_pending(core, group);
         } else if self.pending.contains_key(&group) && !self.shared.contains(&group) {
             core.endpoint.stay_newcomer(group);

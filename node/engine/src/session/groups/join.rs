@@ -29,7 +29,6 @@ use decury_tracker::protocol::messages::{Joined, TrackerContact, TrackerRefusal}
 
 use super::Groups;
 use super::aside::{ASIDE_FOR, is_elsewhere};
-use super::presence::Company;
 use crate::session::context::{Core, Effect, GroupState, JoinIntent, Leave, Refusal, select};
 
 /// Time after which a join that has not succeeded asks the tracker for newer contacts.
@@ -337,10 +336,12 @@ impl Groups {
         if is_first {
             core.note_entering(group);
             core.prepare_history(group);
-            let is_founder = view.members.len() == 1 && !core.devices.are_in(id);
-            self.company.insert(group, Company::new(&view, !is_founder));
         }
         core.append(JournalRecord::Joined { group, order, key: core.secrets.key(group) });
+        let is_founder = view.members.len() == 1 && !core.devices.are_in(id);
+        if is_first && !is_founder {
+            core.rosters.await_first(group);
+        }
         if is_first && core.conversation(group).is_some_and(|it| it.identity.name != core.public_name(group))
         {
             core.append(JournalRecord::Named { group, name: core.public_name(group) });

@@ -5,7 +5,6 @@ mod commands;
 pub(super) mod departures;
 mod invitations;
 mod join;
-mod presence;
 mod room;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,9 +17,7 @@ use decury::endpoint::{Cause, ViewInfo};
 use decury::machine::Wakeup;
 use decury::order::Order;
 use decury_model::timeline::Membership;
-use decury_model::{
-    Chat, ErrorCode, JournalRecord, Login, Names, Notice, PeopleNotice, Restored, SessionEvent, sentence,
-};
+use decury_model::{Chat, ErrorCode, JournalRecord, Login, Names, Notice, Restored, SessionEvent, sentence};
 use decury_tracker::protocol::messages::GroupReport;
 
 use crate::session::context::{Core, Effect, GroupState, JoinIntent, Leave, Part, select};
@@ -56,8 +53,6 @@ pub(crate) struct Groups {
     aside_until: BTreeMap<GroupName, Instant>,
     /// Groups with a full view of which the user has not been told, and when to tell if this node is still outside.
     untold_full: BTreeMap<GroupName, Option<Instant>>,
-    /// Who needs no system line on entering a view.
-    company: BTreeMap<GroupName, presence::Company>,
     /// Groups whose name conflict the user knows of.
     conflicts: BTreeSet<GroupName>,
     /// Groups whose invitations no member has answered, each with the tracker that it names.
@@ -217,14 +212,11 @@ impl Groups {
         is_automatic
     }
 
-    /// Notes who has left or is removed.
-    pub(crate) fn note_shown(&mut self, event: &SessionEvent) {
-        if let SessionEvent::Notice { notice, .. } = event
-            && let Notice::People(PeopleNotice::Removed(group, user)) | Notice::MemberLeft { group, user } =
-                notice
-        {
-            self.company.entry(*group).and_modify(|company| company.remove(*user));
-        }
+    /// Whether the next view of a group says who has joined or left.
+    ///
+    /// It does not while this node moves itself. And when an invitation is answered at last, the newcomer is this node's user.
+    pub(crate) fn is_steady(&self, core: &Core, group: GroupName) -> bool {
+        !self.is_following(core, group) && !core.groups.is_leaving(group) && !self.is_pending(group)
     }
 
     /// Reports a group's members to the tracker.
@@ -305,7 +297,6 @@ impl Groups {
         match again.filter(|_| !core.phase.is_over()) {
             Some(intent) => self.join(core, group, intent),
             None => {
-                self.company.remove(&group);
                 core.ask_to_leave(group);
                 // After a failed join the key stays, so that the next attempt does not create an open group.
                 if re.is_some() && !core.returns_to(group) {

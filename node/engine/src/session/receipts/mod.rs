@@ -71,11 +71,9 @@ impl Receipts {
     pub(crate) fn handle_own(&mut self, core: &Core, keeper: &Keeper, group: GroupName, id: MessageId) {
         let Some(view) = self.views.get_mut(&group) else { return };
         if view.written.is_none() {
-            let receivers = keeper
-                .spread(group, id)
-                .map(|(absent, _)| absent)
-                .chain([&view.members, core.timeline.absent(group)].concat())
-                .chain(core.outside_view(group));
+            let company = core.company(group).map(|(key, entry)| core.people.name_of(entry.name, key));
+            let subscribers = keeper.spread(group, id).map(|(absent, _)| absent);
+            let receivers = view.members.iter().copied().chain(company).chain(subscribers);
             view.confirmed =
                 receivers.filter(|user| *user != core.config.name).map(|user| (user, 0)).collect();
         }

@@ -187,6 +187,7 @@ impl Session {
             // The charter decides among its keys.
             if !self.facts.is_of_charter(group, key) && core.secrets.key(group) != Some(key) {
                 self.facts.replace_key(core, group, (key, order), core.me, BTreeMap::new());
+                core.rosters.await_first(group);
             }
         } else if core.groups.get(group).is_none() {
             core.secrets.set(group, key, order);

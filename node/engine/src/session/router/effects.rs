@@ -4,6 +4,7 @@
 //! before those of the work that it causes.
 
 use decury::base::address::outside_address;
+use decury::endpoint::Cause;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::group_codec;
 use decury_model::people::choice::{Choice, DatedChoice};
@@ -56,7 +57,10 @@ impl Session {
             Effect::RosterMerged(group, before) => {
                 core.strike_off_removed(group);
                 self.facts.show_names(core);
-                self.groups.record_missed_presence(core, group, &before);
+                // A newcomer's first roster lists those who were there before.
+                if !core.rosters.take_awaited(group) {
+                    core.record_member_lines(group, &before);
+                }
             }
             Effect::JoinFailed(group) => {
                 self.devices.choices.forget_expected(group);
@@ -65,7 +69,7 @@ impl Session {
             Effect::GroupOver(group) => {
                 self.receipts.handle_view(core, &self.keeper, group, None);
                 self.holdings.note_change(core.now, group);
-                core.enrol_view(group, None);
+                core.enrol_view(group, None, Cause::Merge);
                 core.strike_off_removed(group);
                 self.departures.handle_left(core, group);
                 self.devices.look(core);
@@ -191,7 +195,6 @@ impl Session {
             Effect::ShareSubscribers => self.devices.share_subscribers(core),
             Effect::StepAside(group) => self.groups.step_aside(core, group),
             Effect::Follow(group, order) => self.groups.follow(core, group, order),
-            Effect::CarriedOver(group, members) => self.groups.carry_over(group, members),
             Effect::Rekeyed(group) => {
                 self.facts.limit_roster(core, group);
                 self.keeper.handle_rekeyed(core, group);

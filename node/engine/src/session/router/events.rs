@@ -80,8 +80,11 @@ impl Session {
             Event::View { group, view, joined, left, cause } => {
                 self.groups.report(core, group, &view);
                 self.groups.forget_full_view(group);
-                self.groups.record_presence(core, group, &view, &left, cause);
-                core.enrol_view(group, Some(&view));
+                let before = core.census(group);
+                core.enrol_view(group, Some(&view), cause);
+                if self.groups.is_steady(core, group) {
+                    core.record_member_lines(group, &before);
+                }
                 core.note_met(group, &view, |name| joined.contains(name));
                 self.note_view(group, &view, if cause == Cause::Leave { &left } else { &[] });
                 let core = &self.core;
@@ -217,6 +220,7 @@ impl Session {
     /// Handles this node's first view of a group.
     fn handle_joined(&mut self, group: GroupName, view: ViewInfo) {
         if self.groups.handle_admitted(&self.core, group) {
+            let is_steady = self.core.returns_to(group) && self.groups.is_steady(&self.core, group);
             self.note_view(group, &view, &[]);
             let core = &mut self.core;
             let has_letters = self.group_mail.handle_joined(group, core.group_id(group, view.order));
@@ -225,8 +229,11 @@ impl Session {
             if !sent_before.is_empty() {
                 self.group_mail.take_last_words(group, sent_before);
             }
-            self.groups.record_presence(core, group, &view, &[], Cause::Join);
-            core.enrol_view(group, Some(&view));
+            let before = core.census(group);
+            core.enrol_view(group, Some(&view), Cause::Merge);
+            if is_steady {
+                core.record_member_lines(group, &before);
+            }
             core.note_met(group, &view, |_| true);
             core.look_for_known_members();
             self.facts.show_title(core, group);

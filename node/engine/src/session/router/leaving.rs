@@ -43,8 +43,8 @@ impl Session {
     pub(super) fn depart(&mut self, re: Option<u64>, group: GroupName) {
         let core = &mut self.core;
         self.keeper.withdraw_subscription(core, group);
-        self.sync.announce_leave(core, group);
         if !self.facts.is_expelled(group) {
+            self.sync.announce_leave(core, group);
             self.facts.hand_over(core, group);
             self.departures.begin(core, group);
             // A program of the library would show the message.

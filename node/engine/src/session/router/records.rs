@@ -36,6 +36,9 @@ impl Session {
 
     fn follow_messages(&mut self, &Accepted { chat, origin, ref messages, .. }: &Accepted) {
         let Chat::Group(group) = chat else { return };
+        if !matches!(origin, Origin::Live(_)) {
+            self.facts.handle_earlier(&mut self.core, group, messages);
+        }
         for (message, times) in messages {
             self.follow_departure(group, message, *times);
             let core = &mut self.core;

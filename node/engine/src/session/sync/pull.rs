@@ -389,7 +389,7 @@ impl Pull {
                     self.floor = floor;
                     core.agree_on_floor(group, self.key, floor);
                 }
-                let before = core.rosters.entries(group).collect();
+                let before = core.census(group);
                 self.lowered = core.merge_roster(group, self.key, &entries);
                 core.push(Effect::RosterMerged(group, before));
             }

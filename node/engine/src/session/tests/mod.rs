@@ -24,6 +24,7 @@ mod known_users;
 mod lasting_files;
 mod lines;
 mod mailbox;
+mod member_lines;
 mod names;
 mod namesakes;
 mod nearby;

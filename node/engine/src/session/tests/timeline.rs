@@ -61,7 +61,7 @@ fn write(world: &mut SessionWorld, node: usize, count: usize) {
 }
 
 /// Returns a node's conversation, without the line that begins it.
-fn conversation(world: &mut SessionWorld, node: usize) -> Vec<String> {
+pub(super) fn conversation(world: &mut SessionWorld, node: usize) -> Vec<String> {
     let items = open(world, node, "#camp").items;
     let stored = items.iter().filter(|item| item.key != Key::Unread).map(words);
     stored.filter(|line| !line.ends_with("new members see recent messages")).collect()
