@@ -91,8 +91,11 @@ impl Endpoint {
 
     /// Tells the mesh whether anything waits for this peer, and whether messages to it get lost.
     fn note_waits(&mut self, now: Instant, node: Incarnation) {
-        let is_awaited = self.groups.values().any(|group| group.awaits(now, &self.mesh, node))
-            || self.conversations.await_node(node);
+        // A group asks a shunned node nothing, and would wait for its answer for ever.
+        let awaits = |group: &Group| {
+            group.awaits(now, &self.mesh, node) && !self.rules.shuns(group.name(), &self.channel, node)
+        };
+        let is_awaited = self.groups.values().any(awaits) || self.conversations.await_node(node);
         self.mesh.set_awaited(now, node, is_awaited);
         if is_awaited && self.groups.values().any(|group| group.has_timeouts(node)) {
             self.mesh.handle_losses(now, node);
