@@ -26,6 +26,9 @@ use crate::base::limits::DATAGRAM_MAX;
 use crate::base::logging;
 use crate::base::time::Instant;
 
+/// For how many suspicion times after a peer's last datagram its relays are tried.
+const RELAYS_TRIED_FOR: u32 = 8;
+
 /// What is known about the sizes that the ways to one peer carry.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PathSize {
@@ -114,7 +117,12 @@ impl Mesh {
 
     /// If the route to this peer is on trial and has left the direct link, returns a relay to try, with its address.
     pub(crate) fn untried_relay(&self, now: Instant, node: Incarnation) -> Option<(Incarnation, SocketAddr)> {
-        let chosen = self.peers.get(&node).filter(|peer| peer.size.route_trial.is_some())?.routing.relay?;
+        let peer = self.peers.get(&node).filter(|peer| peer.size.route_trial.is_some())?;
+        // The trial of a peer that has crashed never ends, and would keep all relays busy.
+        if now.since(peer.contact.heard_at?) > peer.timing.suspect_after() * RELAYS_TRIED_FOR {
+            return None;
+        }
+        let chosen = peer.routing.relay?;
         for (&name, relay) in &self.peers {
             let may_serve = name == chosen || relay.is_near() && self.links.hears(node, name).is_some();
             let Some(address) = relay.addresses.path else { continue };
