@@ -3,6 +3,7 @@
 //! It detects the reason, composes the next view, collects the promises, computes the cut, and waits until
 //! all are ready.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -74,6 +75,16 @@ impl<'a> Composition<'a> {
             self.members.push(new);
         }
         fits
+    }
+
+    /// Leaves out the last members other than `me`, until so many more fit.
+    fn make_room(&mut self, coming: usize, me: MemberId) {
+        while self.members.len() + coming > MEMBERS_MAX
+            && let Some(place) = self.members.iter().rposition(|member| member.id != me)
+        {
+            let left_out = self.members.remove(place);
+            self.participants.retain(|member| member.id != left_out.id);
+        }
     }
 }
 
@@ -245,7 +256,8 @@ impl Membership {
 
     /// Composes the next view, up to ten members.
     ///
-    /// First come the members of this view that can be counted on, then complete other views, then joiners.
+    /// First come the members of this view that can be counted on, then complete other views, then joiners. If not all fit, the
+    /// largest view stays whole. So those who wait beside a full view get only the places that become free in it.
     fn compose<'a>(&'a self, cx: &Context<'_>, view: &'a View) -> Composition<'a> {
         let applicants: Vec<&Applicant> = self.roster.applicants(cx.now, cx.mesh).collect();
         let replaced = |member: &Member| {
@@ -281,7 +293,9 @@ impl Membership {
         composition: &mut Composition<'a>,
     ) {
         let views = self.roster.foreign(cx.now, cx.mesh, view);
-        for other in self.roster.merging(view.id, composition.members.len(), &views) {
+        let mut merging = self.roster.merging(view.id, composition.members.len(), &views);
+        merging.sort_by_key(|other| Reverse(views.get(other).map(|seen| seen.members)));
+        for other in merging {
             let Some(seen) = views.get(&other) else { continue };
             let coming = seen.nodes.values().filter_map(|node| {
                 applicants.iter().find(|a| a.view == Some(other) && a.member.id.incarnation == *node)
@@ -290,6 +304,9 @@ impl Membership {
             // An existing member is never removed for a new one with its name.
             if coming.len() < seen.members || composition.would_collide(&coming) {
                 continue;
+            }
+            if composition.foreign.is_empty() && coming.len() > composition.members.len() {
+                composition.make_room(coming.len(), self.me.id);
             }
             for member in coming {
                 if composition.take(member) {
