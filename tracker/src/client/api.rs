@@ -99,6 +99,12 @@ pub enum TrackerQuestion {
 }
 
 impl TrackerQuestion {
+    /// Whether it serves to send or recall a letter. A node may ask that while it stands by.
+    pub(super) fn is_about_letters(&self) -> bool {
+        use TrackerQuestion::{Find, Post, Recall, RecallFrom};
+        matches!(self, Find { .. } | Post { .. } | Recall { .. } | RecallFrom { .. })
+    }
+
     /// Converts the question into its first request. Lists start from the beginning.
     pub(super) fn request(&self) -> TrackerRequest {
         match *self {
@@ -242,6 +248,8 @@ pub enum TrackerClientEvent {
     NoAccount,
     /// The tracker refuses the sign-in. This event occurs once. The attempts continue every few seconds.
     Refused(TrackerRefusal),
+    /// Another node of the user is signed in, and this one can post letters from now on. It occurs once for each connection.
+    StandingBy,
     /// The result of a [`TrackerClient::ask`](super::TrackerClient::ask).
     Answer {
         /// The number that `ask` returned.

@@ -1,6 +1,6 @@
 //! The connection to the tracker.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use crate::protocol::allowance::Allowance;
@@ -11,6 +11,7 @@ use crate::protocol::tracker_key::TrackerKey;
 use crate::stream_machine::StreamId;
 use decury::base::time::Instant;
 
+use super::TrackerQuestion;
 use super::relayed::RelayedDatagrams;
 
 /// The pause after the client has used up its rate of requests.
@@ -40,6 +41,9 @@ pub(super) struct Open {
     /// The time of the sign-in, and the heartbeat interval that the tracker requests.
     pub(super) terms: Option<(Instant, Duration)>,
     pub(super) standby: Standby,
+    pub(super) rights: Rights,
+    /// The unanswered questions that were asked before the sign-in.
+    pub(super) asked_standing_by: BTreeSet<u32>,
     pub(super) last_sent: Instant,
     /// Unanswered requests, oldest first, each with the time when it was sent.
     pub(super) unanswered: VecDeque<(u32, Instant)>,
@@ -57,6 +61,29 @@ pub(super) enum Standby {
     Offered,
     /// The client signs in again at this time.
     Until(Instant),
+}
+
+/// The questions that the tracker answers on one connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Rights {
+    /// None so far.
+    None,
+    /// The node stands by.
+    Letters,
+    /// The tracker takes no letters from a node that stands by.
+    Denied,
+    /// The node is signed in.
+    All,
+}
+
+impl Rights {
+    pub(super) fn cover(self, question: &TrackerQuestion) -> bool {
+        match self {
+            Rights::None | Rights::Denied => false,
+            Rights::Letters => question.is_about_letters(),
+            Rights::All => true,
+        }
+    }
 }
 
 /// The state of the token on one connection.
@@ -94,6 +121,8 @@ impl Open {
             token: TokenState::Unused,
             terms: None,
             standby: Standby::No,
+            rights: Rights::None,
+            asked_standing_by: BTreeSet::new(),
             last_sent: now,
             unanswered: VecDeque::new(),
             allowance: Allowance::for_pacing(now),
@@ -104,9 +133,8 @@ impl Open {
 
     /// Whether a question waits and may leave now. Counts it if so.
     pub(super) fn may_ask(&mut self, now: Instant, has_question: bool) -> bool {
-        let is_ready = has_question && self.terms.is_some();
-        let may_ask = is_ready && self.allowance.take(now, 1);
-        self.paused_until = (is_ready && !may_ask).then(|| now + PAUSE);
+        let may_ask = has_question && self.allowance.take(now, 1);
+        self.paused_until = (has_question && !may_ask).then(|| now + PAUSE);
         may_ask
     }
 

@@ -18,6 +18,7 @@ mod link;
 mod pending;
 mod relay;
 mod relayed;
+mod standby;
 mod timeouts;
 mod tokens;
 
@@ -49,7 +50,7 @@ use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
 
-use link::{Open, Standby, TrackerLink};
+use link::{Open, Rights, Standby, TrackerLink};
 use pending::PendingQuestions;
 use timeouts::AnswerTime;
 use tokens::Tokens;
@@ -238,12 +239,16 @@ impl TrackerClient {
         self.actions.push_back(StreamAction::Write { stream: open.stream, bytes });
     }
 
-    /// Sends the unsent questions if signed in, but not so fast that the tracker closes the connection.
+    /// Sends the unsent questions that the tracker would answer, but not so fast that it closes the connection.
     fn send_pending(&mut self, now: Instant) {
         while let TrackerLink::Open(open) = &mut self.link
-            && open.may_ask(now, self.pending.has_unsent())
-            && let Some((number, request)) = self.pending.take_unsent()
+            && let rights = open.rights
+            && open.may_ask(now, self.pending.has_unsent(|question| rights.cover(question)))
+            && let Some((number, request)) = self.pending.take_unsent(|question| rights.cover(question))
         {
+            if rights != Rights::All {
+                open.asked_standing_by.insert(number);
+            }
             self.send(now, number, request);
         }
     }
@@ -416,6 +421,9 @@ impl TrackerClient {
         if open.token.accept(request, &result) || self.key_changes.requests.contains(&request) {
             return;
         }
+        if open.asked_standing_by.remove(&request) {
+            return self.handle_answer_standing_by(now, request, result);
+        }
         open.relayed.handle_answer(request);
         match (open.terms, result) {
             (None, Ok(TrackerAnswer::Welcome(welcome))) => self.handle_welcome(now, welcome),
@@ -444,6 +452,7 @@ impl TrackerClient {
         let heartbeat = Duration::from_millis(u64::from(welcome.heartbeat_ms.max(10)));
         open.terms = Some((now, heartbeat));
         open.standby = Standby::No;
+        open.rights = Rights::All;
         if let Some(key) = open.key.filter(|_| welcome.keeps_key)
             && let Some(tracker) = self.config.known_trackers.learn(tracker, key)
         {
@@ -480,12 +489,8 @@ impl TrackerClient {
         if self.refusals == reported_after {
             self.events.push_back(TrackerClientEvent::Refused(refusal));
         }
-        if let TrackerLink::Open(open) = &mut self.link
-            && open.can_relay()
-            && refusal == TrackerRefusal::SignedInElsewhere
-        {
-            open.standby = Standby::Until(now + BACK_OFF_MAX);
-            return;
+        if self.can_relay() && refusal == TrackerRefusal::SignedInElsewhere {
+            return self.stand_by(now);
         }
         if let Some(stream) = self.stream() {
             self.actions.push_back(StreamAction::Close { stream });

@@ -67,14 +67,18 @@ impl PendingQuestions {
         Ok(())
     }
 
-    /// Whether a request waits to be sent.
-    pub(super) fn has_unsent(&self) -> bool {
-        self.queue.iter().any(|pending| pending.unsent.is_some())
+    /// Whether the request for such a question waits to be sent.
+    pub(super) fn has_unsent(&self, may_ask: impl Fn(&TrackerQuestion) -> bool) -> bool {
+        self.queue.iter().any(|pending| pending.unsent.is_some() && may_ask(&pending.question))
     }
 
-    /// Returns the next request to send, with its number.
-    pub(super) fn take_unsent(&mut self) -> Option<(u32, TrackerRequest)> {
-        self.queue.iter_mut().find_map(|pending| Some((pending.number, pending.unsent.take()?)))
+    /// Returns the next such request, with its number.
+    pub(super) fn take_unsent(
+        &mut self,
+        may_ask: impl Fn(&TrackerQuestion) -> bool,
+    ) -> Option<(u32, TrackerRequest)> {
+        let mut allowed = self.queue.iter_mut().filter(|pending| may_ask(&pending.question));
+        allowed.find_map(|pending| Some((pending.number, pending.unsent.take()?)))
     }
 
     /// Marks all unanswered questions to be asked again from the beginning, because the connection is lost.
@@ -210,7 +214,7 @@ mod tests {
         pending.add(now, 1, TrackerQuestion::Mail { after: 0 }).unwrap();
         let id = MessageId { sender: MemberId { incarnation: Incarnation(1), join: 0 }, count: 1 };
         let item = MailItem { number: 1, from: "ann".parse().unwrap(), content: MailContent::Receipt { id } };
-        while pending.take_unsent().is_some() {
+        while pending.take_unsent(|_| true).is_some() {
             now += Duration::from_secs(2);
             assert_eq!(pending.expire(now, false), None);
             let page = TrackerAnswer::Mail { items: [item.clone()].into_iter().collect(), more: true };
@@ -231,7 +235,7 @@ mod tests {
         let mut pending = PendingQuestions::default();
         pending.add(Instant::ZERO, 1, TrackerQuestion::Groups).unwrap();
         let mut answer = None;
-        while pending.take_unsent().is_some() {
+        while pending.take_unsent(|_| true).is_some() {
             let groups = all.by_ref().take(LISTING_MAX).collect();
             let page = TrackerAnswer::Groups { groups, more: all.peek().is_some() };
             answer = pending.handle_answer(Instant::ZERO, 1, Ok(page));

@@ -183,7 +183,7 @@ impl<S: DirectoryStore> Server<S> {
         part: &LetterPart,
     ) -> Result<Option<StoreChange>, TrackerRefusal> {
         let (at_us, budget) = (self.time_of_day(now), self.config.limits.mail_bytes);
-        self.directory.plan_post(session(stream), at_us, to, part, budget)
+        self.directory.plan_post(self.user_session(stream), at_us, to, part, budget)
     }
 
     /// Lets a request wait until its change is stored. [`Server::handle_stored`] goes on with it.

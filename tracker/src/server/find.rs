@@ -5,7 +5,7 @@ use std::time::Duration;
 use decury::base::id::UserName;
 use decury::base::time::Instant;
 
-use super::{Server, millis, session};
+use super::{Server, millis};
 use crate::protocol::messages::{FoundUser, TrackerAnswer, TrackerFrame, TrackerNotice, TrackerRefusal};
 use crate::store::DirectoryStore;
 use crate::stream_machine::StreamId;
@@ -31,7 +31,7 @@ impl<S: DirectoryStore> Server<S> {
         } else {
             now.since(self.leases.heard_at(sought).unwrap_or(Instant::ZERO))
         };
-        if let Some(contact) = self.directory.contact(session(stream)).filter(|_| sought != stream) {
+        if let Some(contact) = self.contact_of(stream).filter(|_| sought != stream) {
             if is_elsewhere {
                 self.seek_elsewhere(user, &contact);
             }

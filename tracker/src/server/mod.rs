@@ -239,6 +239,7 @@ impl<S: DirectoryStore> Server<S> {
         body: TrackerRequest,
     ) -> Option<Result<TrackerAnswer, TrackerRefusal>> {
         let is_operator = self.is_operator(stream);
+        let has_user = self.node_of(stream).is_some();
         let connection = self.connections.get_mut(&stream)?;
         Some(match body {
             TrackerRequest::SignIn(sign_in) => self.sign_in(now, stream, *sign_in),
@@ -272,6 +273,16 @@ impl<S: DirectoryStore> Server<S> {
                 Ok(TrackerAnswer::Done)
             }
 
+            // Letters, which a node may also write while it stands by. `change_for` has found nothing to write or remove.
+            _ if connection.stands_by.is_some() && !has_user => Err(TrackerRefusal::SignedInElsewhere),
+            TrackerRequest::Find { user } => self.find(now, stream, user),
+            TrackerRequest::Post { to, part } => match self.plan_post(now, stream, to, &part) {
+                // The part would have gone to the store, had the quotas allowed it.
+                Ok(Some(_)) => Err(TrackerRefusal::MailboxFull),
+                known => known.map(|_| TrackerAnswer::Done),
+            },
+            TrackerRequest::Recall { .. } | TrackerRequest::RecallFrom { .. } => Ok(TrackerAnswer::Done),
+
             // Groups and users. A heartbeat has renewed the lease, as every request does.
             _ if connection.name.is_none() => Err(TrackerRefusal::NotSignedIn),
             TrackerRequest::Heartbeat => Ok(TrackerAnswer::Done),
@@ -282,7 +293,6 @@ impl<S: DirectoryStore> Server<S> {
             TrackerRequest::Groups { after } => Ok(self.directory.groups(after)),
             TrackerRequest::Members { group } => self.directory.members_of(group),
             TrackerRequest::Users { after } => Ok(self.directory.users(after)),
-            TrackerRequest::Find { user } => self.find(now, stream, user),
             // The id follows from the name and the order, so that no client can take over a name with a lower one.
             TrackerRequest::Report(report) if report.id != GroupId::of(report.group, report.order) => {
                 Err(TrackerRefusal::NoSuchGroup)
@@ -296,16 +306,10 @@ impl<S: DirectoryStore> Server<S> {
             }
             TrackerRequest::SignOut => self.apply(now, stream, DirectoryChange::SignOut),
 
-            // Accounts and mailboxes. `change_for` has found nothing to write, read or remove.
+            // The account and its mailbox. `change_for` has found nothing to read or remove.
             TrackerRequest::DeleteAccount => Err(self.refusal_of_unknown_account()),
-            TrackerRequest::Post { to, part } => match self.plan_post(now, stream, to, &part) {
-                // The part would have gone to the store, had the quotas allowed it.
-                Ok(Some(_)) => Err(TrackerRefusal::MailboxFull),
-                known => known.map(|_| TrackerAnswer::Done),
-            },
             TrackerRequest::Mail { after } => Ok(self.directory.mail(session(stream), after, &[])),
             TrackerRequest::TakeMail { .. } | TrackerRequest::DropMail { .. } => Ok(TrackerAnswer::Done),
-            TrackerRequest::Recall { .. } | TrackerRequest::RecallFrom { .. } => Ok(TrackerAnswer::Done),
         })
     }
 
@@ -318,9 +322,10 @@ impl<S: DirectoryStore> Server<S> {
                 if self.is_proven(stream, sign_in) { Some(change) } else { None }
             }
             TrackerRequest::MoveAccount(change) => self.directory.plan_move(change),
-            TrackerRequest::Recall { to } => self.directory.plan_recall(session(stream), *to),
+            TrackerRequest::Recall { to } => self.directory.plan_recall(self.user_session(stream), *to),
             TrackerRequest::RecallFrom { to, senders } => {
-                self.directory.plan_recall_of(session(stream), *to, |id| senders.contains(&id.sender))
+                self.directory
+                    .plan_recall_of(self.user_session(stream), *to, |id| senders.contains(&id.sender))
             }
             TrackerRequest::DeleteAccount => self.directory.plan_deletion(session(stream), at_us),
             TrackerRequest::Forget { user } if self.is_operator(stream) => self.directory.plan_removal(*user),
@@ -335,7 +340,7 @@ impl<S: DirectoryStore> Server<S> {
             TrackerRequest::Post { to, part } => self.plan_post(now, stream, *to, part).ok().flatten(),
             // The trackers of a cluster learn of each other's users and members through the store.
             TrackerRequest::Find { user } if self.is_store_reached && self.store.shared_as().is_some() => {
-                self.directory.plan_look_up(session(stream), *user)
+                self.directory.plan_look_up(self.user_session(stream), *user)
             }
             TrackerRequest::Join { group, .. } if self.is_store_reached => {
                 self.directory.plan_join(session(stream), *group)

@@ -1,7 +1,8 @@
 //! Lets the computers of one user meet, although only one of them can be signed in.
 //!
 //! A node whose sign-in is refused for that reason *stands by*: it keeps its connection, and asks again every few seconds.
-//! With each refusal, the tracker introduces it to the user's other nodes. It also relays for it as for the one that is signed in.
+//! With each refusal, the tracker introduces it to the user's other nodes. It also relays for it, finds users, and stores and
+//! recalls its letters, as for the one that is signed in. Only that one reads the mailbox.
 
 use decury::base::id::{Incarnation, UserName};
 use decury::identity::UserKey;
@@ -75,5 +76,18 @@ impl<S: DirectoryStore> Server<S> {
         };
         let standby = self.standing_by.get(&(name, stream))?;
         Some((standby.contact.incarnation, self.directory.session_of(name, standby.key)?))
+    }
+
+    /// Returns the session in whose name a connection asks.
+    pub(super) fn user_session(&self, stream: StreamId) -> SessionId {
+        self.node_of(stream).map_or(SessionId(stream.0), |(_, session)| session)
+    }
+
+    /// Returns how to reach the node behind a connection.
+    pub(super) fn contact_of(&self, stream: StreamId) -> Option<TrackerContact> {
+        match self.connections.get(&stream)?.stands_by {
+            Some(name) => Some(self.standing_by.get(&(name, stream))?.contact.clone()),
+            None => self.directory.contact(SessionId(stream.0)),
+        }
     }
 }

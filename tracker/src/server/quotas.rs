@@ -13,7 +13,7 @@ use decury::base::id::GroupName;
 use decury::base::time::Instant;
 use decury::identity::{Certificate, UserKey};
 
-use super::{Server, session};
+use super::Server;
 use crate::directory::DirectoryChange;
 use crate::limits::{MAIL_ITEM_COST, QUOTA_HOLDERS_MAX, QUOTA_PERIOD, TrackerLimits};
 use crate::protocol::messages::{TrackerAnswer, TrackerRefusal, TrackerRequest};
@@ -111,9 +111,11 @@ impl<S: DirectoryStore> Server<S> {
                 self.has_room_for_name(stream, &sign_in.certificate)
                     && self.quotas.accounts.take(now, network, sign_in.certificate.user, 1)
             }
-            TrackerRequest::Post { part, .. } => self.directory.key_of(session(stream)).is_some_and(|key| {
-                self.quotas.mail_bytes.take(now, network, key, part.sealed.len() + MAIL_ITEM_COST)
-            }),
+            TrackerRequest::Post { part, .. } => {
+                self.directory.key_of(self.user_session(stream)).is_some_and(|key| {
+                    self.quotas.mail_bytes.take(now, network, key, part.sealed.len() + MAIL_ITEM_COST)
+                })
+            }
             _ => true,
         })
     }

@@ -1,5 +1,6 @@
 mod fail_over;
 mod keys;
+mod standby;
 mod tokens;
 
 use std::net::IpAddr;

@@ -26,7 +26,7 @@ pub(super) fn post(count: u64, part: u8, parts: u8, len: usize) -> TrackerReques
 }
 
 /// Creates a server at which ann (1) is signed in, and bob has an account but is away.
-fn with_absent_bob() -> ServerWorld {
+pub(super) fn with_absent_bob() -> ServerWorld {
     let mut world = ServerWorld::new();
     for (stream, name, node) in [(1, "ann", 1), (9, "bob", 2)] {
         world.open(stream);
@@ -38,7 +38,7 @@ fn with_absent_bob() -> ServerWorld {
 
 impl ServerWorld {
     /// Signs in a user who was away. Returns how many messages have waited; `None` if nothing has.
-    fn returns(&mut self, stream: u64, name: &str, node: u64) -> Option<u32> {
+    pub(super) fn returns(&mut self, stream: u64, name: &str, node: u64) -> Option<u32> {
         self.open(stream);
         match &self.bytes(stream, &asked(7, keeping(name, node)))[1..] {
             [] => None,

@@ -19,6 +19,7 @@ mod accounts;
 mod cluster;
 mod limits;
 mod mail;
+mod standby;
 
 /// Connections that a test's tracker takes from one network.
 const OF_ONE_NETWORK: usize = 250;

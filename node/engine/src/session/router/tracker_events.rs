@@ -61,6 +61,7 @@ impl Session {
                     self.end(ending);
                 }
             }
+            TrackerClientEvent::StandingBy => self.post_waiting(),
             TrackerClientEvent::Answer { number, question, result } => {
                 self.handle_answer(Answer { number, question, result });
             }
@@ -94,10 +95,15 @@ impl Session {
         }
         self.sleep.handle_timeout(&mut self.core);
         self.groups.handle_signed_in(&mut self.core);
+        self.post_waiting();
+        self.subscribe_by_default();
+    }
+
+    /// Gives the tracker the recalls and notes that have waited for it.
+    fn post_waiting(&mut self) {
         self.mail_recalls.ask(&mut self.core);
         self.facts.post(&mut self.core, &mut self.outbox);
         self.carrier.handle_signed_in(&mut self.core);
-        self.subscribe_by_default();
     }
 
     fn handle_answer(&mut self, answer: Answer) {
