@@ -152,7 +152,7 @@ members: string[],
  */
 absent: string[],
 /**
- * All members who are not here, each with the time of the last presence in microseconds since 1970.
+ * All members who are not here, each with the time when it last was, in microseconds since 1970.
  */
 away: [string, number][],
 /**

@@ -100,6 +100,13 @@ impl Endpoint {
         if node == self.me { self.cards.own.as_ref() } else { self.mesh.card(node) }
     }
 
+    /// Returns the time of day by a peer's clock, in microseconds since 1970.
+    #[doc(hidden)]
+    pub fn time_of_day_at(&self, now: Instant, node: Incarnation) -> Option<u64> {
+        let epoch = stamp::micros(self.mesh.card(node)?)?;
+        epoch.checked_add(now.as_micros())?.checked_add_signed(self.mesh.clock(now, node)?.ahead_us)
+    }
+
     /// Returns a peer whose card has arrived or changed.
     #[doc(hidden)]
     pub fn poll_card(&mut self) -> Option<Incarnation> {

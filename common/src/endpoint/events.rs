@@ -11,7 +11,9 @@ impl Endpoint {
     /// its group down, but loses nothing.
     pub fn poll_event(&mut self) -> Option<Event> {
         self.pump_queued(self.now);
-        if let Some(event) = self.cursor.same_group().and_then(|id| self.poll_event_of(id)) {
+        if self.rules.held.is_empty()
+            && let Some(event) = self.cursor.same_group().and_then(|id| self.poll_event_of(id))
+        {
             return Some(event);
         }
         if let Some(group) = self.cancelled.pop() {
@@ -70,7 +72,7 @@ impl Endpoint {
     }
 
     fn poll_group_event(&mut self) -> Option<Event> {
-        let id = self.cursor.next_group(&self.groups)?;
+        let id = self.cursor.next_group(&self.groups, &self.rules.held)?;
         self.poll_event_of(id)
     }
 

@@ -32,7 +32,7 @@ impl Endpoint {
     /// Whether the application has read all events of a group, and no history is on its way.
     #[doc(hidden)]
     pub fn is_caught_up(&self, group: GroupName) -> bool {
-        self.group(group).is_some_and(|group| group.is_caught_up())
+        !self.rules.held.contains(&group) && self.group(group).is_some_and(|group| group.is_caught_up())
     }
 
     /// Whether a message cannot belong to the group's current view.

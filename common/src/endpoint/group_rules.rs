@@ -1,4 +1,5 @@
-//! What the application decides about single groups: their names among peers, whether they are announced, and the users whom they exclude.
+//! What the application decides about single groups: their names among peers, whether they are announced, the users whom
+//! they exclude, and whether their events wait.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,6 +15,7 @@ pub(super) struct GroupRules {
     public_names: BTreeMap<GroupName, GroupName>,
     shunned: BTreeMap<GroupName, BTreeSet<UserKey>>,
     pub(super) secluded: BTreeSet<GroupName>,
+    pub(super) held: BTreeSet<GroupName>,
     /// The node of a shunned user that a group has last ignored, until the application asks.
     pub(super) turned_away: Option<(GroupName, Incarnation)>,
 }
@@ -68,6 +70,16 @@ impl Endpoint {
             self.rules.shunned.remove(&group);
         } else {
             self.rules.shunned.insert(group, users);
+        }
+    }
+
+    /// Sets whether [`Endpoint::poll_event`] leaves a group's events where they are, as a slow application would.
+    #[doc(hidden)]
+    pub fn hold_events(&mut self, group: GroupName, is_on: bool) {
+        if is_on {
+            self.rules.held.insert(group);
+        } else {
+            self.rules.held.remove(&group);
         }
     }
 

@@ -1,8 +1,8 @@
 //! Decides whose datagram leaves next, and whose event the application gets next.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::id::{GroupId, Incarnation};
+use crate::base::id::{GroupId, GroupName, Incarnation};
 use crate::base::time::Instant;
 use crate::group::Group;
 use crate::machine::Wakeup;
@@ -113,11 +113,16 @@ impl EventCursor {
         self.was_private
     }
 
-    /// Returns the next group with an event, after the one served last.
-    pub(super) fn next_group(&mut self, groups: &BTreeMap<GroupId, Group>) -> Option<GroupId> {
+    /// Returns the next group with an event, after the one served last. It skips those that are `held`.
+    pub(super) fn next_group(
+        &mut self,
+        groups: &BTreeMap<GroupId, Group>,
+        held: &BTreeSet<GroupName>,
+    ) -> Option<GroupId> {
         let after = self.group.map_or(GroupId(0), |GroupId(id)| GroupId(id.wrapping_add(1)));
         let mut order = groups.range(after..).chain(groups.range(..after));
-        let next = order.find(|(_, group)| group.has_event()).map(|(&id, _)| id);
+        let next =
+            order.find(|(_, group)| group.has_event() && !held.contains(&group.name())).map(|(&id, _)| id);
         self.group = next.or(self.group);
         self.left = EVENTS_IN_A_ROW - 1;
         next

@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use crate::groups::charter::Decision;
 use crate::groups::group_facts::StoredFacts;
 use crate::messages::rows::{GroupChange, SystemLine};
-use crate::payload::device::{DeviceNote, SharedChat};
+use crate::payload::device::{DeviceNote, SharedChat, Yields};
 use crate::payload::extra::Extra;
 use crate::payload::note::Note;
 use crate::payload::parcel::{CarrierNote, ParcelContent};
@@ -57,6 +57,7 @@ fn payloads_records_and_invitations_have_their_fixed_bytes() {
     fixed.binary("Note", Note::decode, Note::encode);
     fixed.binary("DeviceNote", DeviceNote::decode, DeviceNote::encode);
     fixed.postcard::<SharedChat>("SharedChat");
+    fixed.postcard::<Yields>("Yields");
     fixed.postcard::<Choice>("Choice");
     fixed.postcard::<PersonFact>("PersonFact");
     fixed.postcard::<Decision>("Decision");

@@ -12,7 +12,7 @@ use decury_model::{HostName, Program, Restored};
 
 use super::error::RunError;
 use super::network::MachineNetwork;
-use crate::cli::NodeArgs;
+use crate::cli::{NodeArgs, Ui};
 
 /// Returns what follows from the options alone, for a person at a terminal. The simulator starts from this too.
 pub fn config_of_options(args: &NodeArgs, name: UserName, protection: Protection) -> SessionConfig {
@@ -28,6 +28,7 @@ pub fn config_of_options(args: &NodeArgs, name: UserName, protection: Protection
         suspect_after: args.suspect_after.unwrap_or(SUSPECT_AFTER),
         rests: args.rests,
         limits: args.limits.into(),
+        is_read_by_program: args.ui == Ui::Json && args.background.is_none(),
         faults: args.fault.clone(),
         input_can_wait: false,
         ..SessionConfig::new(name, protection)

@@ -68,8 +68,7 @@ impl NodeDisk {
     }
 
     /// Takes the key of the user's other computer, as pairing does.
-    #[cfg(test)]
-    pub(crate) fn pair(&mut self, user: &UserSecret) {
+    pub fn pair(&mut self, user: &UserSecret) {
         let mut database = self.unshared();
         database.discard_user().and_then(|()| database.set_user(user)).expect("a writable database");
     }

@@ -12,14 +12,14 @@
 //!
 //! Each group passes through several `GroupState`s, and the session through several `SessionPhase`s. A line that must
 //! wait, because its group is being joined or the window is full, waits in a queue. [`Session::wants_input`] then
-//! returns false, so that piped input stops at its source.
+//! returns false, so that piped input stops at its source. A line that waits for the user's place in a view holds up no others.
 //!
 //! Deliveries stay in the endpoint until [`Session::poll_event`] asks for them, so a stalled reader slows its groups
 //! down.
 //!
 //! | folder | owns |
 //! |---|---|
-//! | `context` | the time of the present call, endpoint, tracker client, this node's state in each group, journal, timeline, the entrance for messages, cards, groups' handles, secrets, the member table, sort times, the user's other nodes and their unconfirmed messages, the queues of events and effects |
+//! | `context` | the time of the present call, endpoint, tracker client, this node's state in each group, journal, timeline, the entrance for messages, cards, groups' handles, secrets, the member table, sort times, the user's other nodes, their turns and their unconfirmed messages, the queues of events and effects |
 //! | `people` | who is who: keys, handles, the question about a new key, display names and blocks. It does not see the context |
 //! | `groups` | joining and leaving, and the current group |
 //! | `network` | searches for peers and users, addresses, pauses, injected faults |
@@ -432,7 +432,7 @@ impl Session {
 
     /// Whether [`Session::submit`] may be called now. Any other call may change this.
     pub fn wants_input(&self) -> bool {
-        self.has_room() && (self.waiting.is_idle(&self.core) || !self.core.config.input_can_wait)
+        self.has_room() && (!self.waiting.holds_up_input(&self.core) || !self.core.config.input_can_wait)
     }
 
     fn has_room(&self) -> bool {
@@ -495,7 +495,7 @@ impl Session {
     }
 
     /// Ends the input: finishes the pending commands, leaves all groups, and ends within five seconds. Those begin once
-    /// the files that a script has sent are copied in.
+    /// the files that a script has sent are copied in, and its lines no longer wait for the user's place in a view.
     pub fn finish(&mut self, now: Instant) {
         self.core.now = now;
         self.core.phase.finish(now);

@@ -45,10 +45,8 @@ impl PartHash {
 }
 
 pub(super) fn compare(talk: Option<Talk<'_>>, comparison: &Comparison) -> Result<Difference, Error> {
-    let mut difference = Difference::default();
-    if let Some(talk) = talk {
-        difference.horizon = talk.column::<i64>("horizon")?.cast_unsigned();
-    }
+    let stored = talk.map_or(Ok(0), |talk| talk.column::<i64>("horizon"))?.cast_unsigned();
+    let mut difference = Difference { horizon: stored.max(comparison.wanted_from), ..Difference::default() };
     match &comparison.theirs {
         Theirs::Parts { to, parts } => {
             let mut to = *to;

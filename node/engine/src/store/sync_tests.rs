@@ -65,7 +65,7 @@ fn serve(database: &mut Database, floor: u64, query: Query) -> Answer {
 }
 
 fn compare(database: &mut Database, theirs: Theirs) -> Difference {
-    let comparison = Comparison { number: 1, chat: chat(), theirs };
+    let comparison = Comparison { number: 1, chat: chat(), wanted_from: 0, theirs };
     match database.run(&[(0, StoreTask::Compare(Box::new(comparison)))]).unwrap().pop() {
         Some(StoreReply::Compared(_, Some(difference))) => *difference,
         reply => panic!("{reply:?}"),

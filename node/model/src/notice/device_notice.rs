@@ -38,8 +38,8 @@ pub enum DeviceNotice {
 pub struct Copied {
     /// The number of the user's files.
     pub lacking_files: usize,
-    /// The conversations that stay on another computer. `None` if that has not answered.
-    pub lacking_conversations: Option<Vec<String>>,
+    /// The conversations, visitors and other files that stay on another computer. `None` if that has not answered.
+    pub left_behind: Option<Vec<String>>,
 }
 
 impl Copied {
@@ -49,7 +49,7 @@ impl Copied {
             "this computer lacks some of the files that you have sent ({lacking}), because no computer in reach \
              has them, or this disk is full"
         );
-        let conversations = match self.lacking_conversations.as_deref() {
+        let rest = match self.left_behind.as_deref() {
             Some([]) if lacking == 0 => {
                 return plain(sentence!(
                     "this computer now has your messages, and all the files that you have sent"
@@ -57,8 +57,8 @@ impl Copied {
             }
             Some([]) => return warning(files),
             Some(names) => sentence!(
-                "the copying is over, but these conversations and their files are only on your other computer, so make \
-                 a backup there before you give it up: {names}",
+                "the copying is over, but some things are only on your other computer, so make a backup there before \
+                 you give it up: {names}",
                 names = names.join(", ")
             ),
             None => sentence!(
@@ -66,7 +66,7 @@ impl Copied {
                  you give it up"
             ),
         };
-        warning(if lacking == 0 { conversations } else { Sentence::advising(files, conversations) })
+        warning(if lacking == 0 { rest } else { Sentence::advising(files, rest) })
     }
 }
 
@@ -107,8 +107,7 @@ impl DeviceNotice {
             DeviceNotice::Withdrawn => quiet(sentence!("no code of !device works any more")),
             DeviceNotice::Met => quiet(sentence!("your other computer is in reach, and both stay in step")),
             DeviceNotice::SignedIn => quiet(sentence!(
-                "your other computer now uses the tracker; private messages that you write here reach no \
-                 mailbox until it quits"
+                "your other computer now reads your mailbox at the tracker, and passes your messages on"
             )),
             DeviceNotice::FilesCopied(copied) => copied.presentation().lasts(UntilDismissed),
             DeviceNotice::Gone => quiet(sentence!("your other computer is out of reach")),

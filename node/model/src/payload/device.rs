@@ -3,7 +3,7 @@
 use std::fmt;
 
 use bytes::Bytes;
-use decury::base::id::{GroupId, GroupName, UserName};
+use decury::base::id::{GroupId, GroupName, MessageId, UserName};
 use decury::base::limits::{GROUPS_MAX, MEMBERS_MAX};
 use decury::base::list::List;
 use decury::base::version::Reserved;
@@ -27,7 +27,7 @@ pub const CHOICES_MAX: usize = 128;
 pub const FACTS_MAX: usize = 128;
 /// The number of runs in one note about a deletion.
 pub const ERASED_MAX: usize = 1_024;
-/// The number of conversations that a computer names as only its own.
+/// The number of things that a computer names as only its own.
 pub const UNSHARED_MAX: usize = 64;
 const TRACKERS_MAX: usize = 8;
 /// Begins the name of a node that only asks for a key.
@@ -73,10 +73,29 @@ pub enum DeviceNote {
     Erased(SharedChat, ErasureDates, List<ErasedRun, ERASED_MAX>),
     /// The sender is a new computer, and has fetched all that sync brings. What else does the receiver have?
     UnsharedWanted,
-    /// The answer: the conversations that the sender does not sync with the receiver, as its screens call them.
+    /// The answer: all that the receiver does not get from the sender, in words for the user.
     Unshared(List<String, UNSHARED_MAX>),
     /// The departure in the next note was no decision of the user: an admin has removed her.
     Removed(Box<GroupChoice>),
+    /// The user has returned to a secret group, and her absence has lasted until this sort time.
+    Returned(Box<GroupIdentity>, u64),
+    /// The mailbox has brought this user's receipt for a private message that the sender has not written.
+    Receipt(Login, UserKey, MessageId),
+    /// When the sender gives up the user's place in a view. This precedes its status.
+    Yields(Yields),
+    /// The user has written in this group on the sender, which lacks her place there.
+    PlaceWanted(GroupId),
+}
+
+/// When a computer gives the user's place in a view to another one that asks for it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Yields {
+    /// This holds for a computer until it has said otherwise.
+    #[default]
+    Never,
+    /// It keeps the place if it has started first, because a program reads its events.
+    UnlessFirst,
+    Always,
 }
 
 /// A conversation as all computers of a user know it. Their handles differ.
@@ -118,7 +137,7 @@ impl fmt::Debug for Welcome {
 /// The groups that a node is in.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Status {
-    /// Its time of day at its start. The node that has started first takes the user's place in views.
+    /// Its time of day at its start. Among equals, the node that has started first takes the user's place in a view.
     pub started: u64,
     /// Each group with the other users in its view.
     pub groups: List<(GroupId, List<UserKey, MEMBERS_MAX>), GROUPS_MAX>,

@@ -155,6 +155,38 @@ fn ping(node: &mut RunningNode, line: &str) {
     assert!(reply["text"].as_str().unwrap().starts_with("pong\n"), "{reply}");
 }
 
+/// Starts the bot of the manual. The first argument is its owner.
+fn start_bot(world: &TestWorld, arguments: &[&str]) -> RunningNode {
+    let section = JSON_MODE.split_once("## A whole bot").unwrap().1;
+    let source = section.split_once("```python\n").unwrap().1.split_once("```").unwrap().0;
+    let path = world.data("bot.py");
+    fs::write(&path, source).unwrap();
+    let programs = process::path_of("decury").parent().unwrap().to_owned();
+    let mut bot = Command::new("python3");
+    bot.arg(path)
+        .args(arguments)
+        .args(["--no-discover", "--bind", &world.bind, "--data"])
+        .arg(world.data("bot"));
+    bot.env("PATH", format!("{}:{}", programs.display(), std::env::var("PATH").unwrap()));
+    world.run("bot", bot.env("XDG_CONFIG_HOME", "/dev/null"))
+}
+
+#[test]
+fn the_bot_of_the_manual_answers_a_laptop_while_the_desktop_runs_in_the_background() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    let bob = ann.meets_bob(&tracker);
+    let in_lobby = ["--tracker", &tracker.address, "--join", "lobby"];
+    let _bot = start_bot(&world, &[&["ann"], &in_lobby[..]].concat());
+    bob.sees("lobby", &["ann", "bob", "bot"]);
+    ann.runs_script("decury identity export - | decury identity import - --data laptop");
+    let mut laptop = world.decury("laptop", &[&["--name", "ann"], &in_lobby[..]].concat());
+    laptop.notice("following");
+    ping(&mut laptop, "@bot ping");
+    assert_eq!(bob.event("her line", |event| event["text"] == "@bot ping")["event"], "message");
+}
+
 #[test]
 fn the_bot_of_the_manual_answers_through_a_removal_and_a_continuation() {
     let world = TestWorld::new();
@@ -169,17 +201,7 @@ fn the_bot_of_the_manual_answers_through_a_removal_and_a_continuation() {
     }
     ann.sees("camp", &["ann", "bob", "eve"]);
 
-    let section = JSON_MODE.split_once("## A whole bot").unwrap().1;
-    let source = section.split_once("```python\n").unwrap().1.split_once("```").unwrap().0;
-    let path = world.data("bot.py");
-    fs::write(&path, source).unwrap();
-    let programs = process::path_of("decury").parent().unwrap().to_owned();
-    let mut bot = Command::new("python3");
-    bot.arg(path)
-        .args(["bob", invitation, "--no-discover", "--bind", &world.bind, "--data"])
-        .arg(world.data("bot"));
-    bot.env("PATH", format!("{}:{}", programs.display(), std::env::var("PATH").unwrap()));
-    let _bot = world.run("bot", bot.env("XDG_CONFIG_HOME", "/dev/null"));
+    let _bot = start_bot(&world, &["bob", invitation]);
     for node in [&ann, &bob] {
         node.sees("camp", &["ann", "bob", "bot", "eve"]);
     }

@@ -75,7 +75,7 @@ impl Carrier {
 
     /// Posts the oldest note whose receiver is out of reach. One at a time keeps their order.
     pub(crate) fn post(&mut self, core: &mut Core, outbox: &mut Outbox) {
-        if self.posting.is_under_way || !core.is_signed_in() || !core.phase.is_writing() {
+        if self.posting.is_under_way || !core.tracker.can_post() || !core.phase.is_writing() {
             return;
         }
         for parcel in self.bag.from(core.me).filter(|parcel| parcel.id().starts_with(&ANNOUNCEMENT)) {

@@ -1,11 +1,19 @@
-//! A user who returns to a secret group gets nothing that was written while she was out.
+//! A user who returns to a secret group gets nothing that was written while she was out, on any of her computers.
 //!
-//! Her old invitation still works, since leaving changes no key, and members send their recent messages to whoever enters. So her
-//! own node passes over them. The absence lasts until she has first caught up with a member, and ends above all that it has brought.
+//! Her old invitation still works, since leaving changes no key, and members give their messages to whoever enters. So her own
+//! node passes over them. An absence is the sort time at which it has ended, and the later one always wins. A computer learns it
+//! in one of three ways:
+//!
+//! 1. She returns on this computer. The absence lasts until she has first caught up with a member.
+//! 2. Another computer of hers says so, before it names the group.
+//! 3. A member shows her own signed return, to a computer that has slept through it all (`facts/history_gate.rs`).
+//!
+//! An absence has no beginning. What she had before it comes from her other computers, which it does not limit.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use decury::base::id::GroupName;
+use decury::base::limits::GROUPS_MAX;
 use decury::endpoint::StoredMessage;
 use decury_model::groups::conversation::GroupIdentity;
 use decury_model::messages::times::Times;
@@ -14,49 +22,107 @@ use decury_model::{Chat, JournalRecord, Origin, Restored, payload};
 use super::Core;
 
 /// The end of an absence that still lasts.
-const LASTING: u64 = u64::MAX;
+pub(crate) const LASTING: u64 = u64::MAX;
 
-/// For each group to which the user has returned, the lowest sort time after her absence.
 #[derive(Clone, Debug)]
-pub(super) struct Absences(BTreeMap<GroupName, u64>);
+pub(super) struct Absences {
+    /// For each group to which the user has returned, the lowest sort time after her absence.
+    ends: BTreeMap<GroupName, u64>,
+    /// The same for the groups that this computer has yet to enter, the latest last.
+    announced: VecDeque<(GroupIdentity, u64)>,
+}
 
 impl Absences {
     pub(super) fn new(restored: &mut Restored) -> Absences {
-        Absences(std::mem::take(&mut restored.absences))
+        Absences { ends: std::mem::take(&mut restored.absences), announced: VecDeque::new() }
     }
 
     /// Changes as the store does.
     pub(super) fn handle_record(&mut self, record: &JournalRecord) {
         match *record {
-            JournalRecord::Absence { group, until: Some(until) } => _ = self.0.insert(group, until),
+            JournalRecord::Absence { group, until: Some(until) } => _ = self.ends.insert(group, until),
             JournalRecord::Absence { group, until: None } | JournalRecord::Left { group } => {
-                _ = self.0.remove(&group)
+                _ = self.ends.remove(&group)
             }
             _ => {}
         }
     }
+
+    fn take_announced(&mut self, identity: &GroupIdentity) -> Option<u64> {
+        let place = self.announced.iter().position(|(its, _)| its.is_same(identity))?;
+        self.announced.remove(place).map(|(_, end)| end)
+    }
 }
 
 impl Core {
-    /// Notes whether the group that the user is about to enter is a secret one that she has left.
-    pub(crate) fn note_entering(&mut self, group: GroupName) {
-        let identity = GroupIdentity::new(self.public_name(group), self.secrets.key(group));
-        let is_back_elsewhere = self.secrets.present_id(group).is_some_and(|id| self.devices.are_in(id));
-        let is_return =
-            identity.key.is_some() && self.find_history(&identity).is_some() && !is_back_elsewhere;
-        let until = is_return.then_some(LASTING);
-        if self.absences.0.get(&group).copied() != until {
+    /// Returns the lowest sort time after the user's last absence from a group.
+    pub(crate) fn absence_end(&self, group: GroupName) -> Option<u64> {
+        self.absences.ends.get(&group).copied()
+    }
+
+    fn identity_now(&self, group: GroupName) -> GroupIdentity {
+        GroupIdentity::new(self.public_name(group), self.secrets.key(group))
+    }
+
+    /// Saves the absence from a group that this computer is about to enter, if there is one.
+    ///
+    /// `chosen_at` is the date at which the user has joined it on another computer.
+    pub(crate) fn note_entering(&mut self, group: GroupName, chosen_at: Option<u64>) {
+        let identity = self.identity_now(group);
+        let has_left = identity.key.is_some() && self.find_history(&identity).is_some();
+        let announced = self.absences.take_announced(&identity);
+        let until = match chosen_at {
+            _ if !has_left => announced,
+            Some(at) => announced.or(Some(at.min(self.time_of_day()))),
+            None => Some(LASTING),
+        };
+        if self.absence_end(group) != until {
             self.append(JournalRecord::Absence { group, until });
         }
     }
 
-    /// Ends an absence, now that this node has caught up with a member. Sync begins at the same time.
-    pub(super) fn end_absence(&mut self, group: GroupName) {
-        if self.absences.0.get(&group) == Some(&LASTING) {
-            let sort_time = self.sort_times.above_past(group);
-            self.append(JournalRecord::Absence { group, until: Some(sort_time) });
-            self.append(JournalRecord::Horizon { chat: Chat::Group(group), sort_time });
+    /// Notes that the user has returned to a secret group, no earlier than at this sort time.
+    pub(crate) fn note_return(&mut self, identity: &GroupIdentity, end: u64) {
+        match self.find_conversation(|own| own.identity.is_same(identity)) {
+            Some(group) if self.returns_to(group) => self.prolong_absence(group, end),
+            _ => self.announce_absence(identity.clone(), end),
         }
+    }
+
+    /// Does the same for a group that this computer is in, or is entering.
+    pub(crate) fn prolong_absence(&mut self, group: GroupName, end: u64) {
+        if !self.secrets.contains(group) {
+            return;
+        }
+        if !self.returns_to(group) {
+            self.announce_absence(self.identity_now(group), end);
+        } else if self.absence_end(group) < Some(end) {
+            self.append(JournalRecord::Absence { group, until: Some(end) });
+        }
+    }
+
+    fn announce_absence(&mut self, identity: GroupIdentity, end: u64) {
+        let known = self.absences.take_announced(&identity).unwrap_or(0);
+        if self.absences.announced.len() == GROUPS_MAX {
+            self.absences.announced.pop_front();
+        }
+        self.absences.announced.push_back((identity, end.max(known)));
+    }
+
+    /// Ends an absence, now that one of the user's computers has caught up with a member.
+    ///
+    /// That member may lack what others have written about her, so it ends no earlier than now. The slowest clock says when that is.
+    /// Otherwise a clock that is ahead would hide the messages after her return.
+    pub(super) fn end_absence(&mut self, group: GroupName) {
+        if self.absence_end(group) != Some(LASTING) {
+            return;
+        }
+        let members = self.view(group).into_iter().flat_map(|view| view.members);
+        let clocks =
+            members.filter_map(|member| self.endpoint.time_of_day_at(self.now, member.id.incarnation));
+        let now = clocks.fold(self.time_of_day(), u64::min);
+        let end = now.max(self.sort_times.above_past(group));
+        self.append(JournalRecord::Absence { group, until: Some(end) });
     }
 
     /// Whether another member has written a message while the user was out. A deletion has no text, and may concern what she has.
@@ -66,7 +132,7 @@ impl Core {
         origin: Origin,
         (message, times): &(StoredMessage, Times),
     ) -> bool {
-        let Some(&until) = chat.group().and_then(|group| self.absences.0.get(&group)) else { return false };
+        let Some(until) = chat.group().and_then(|group| self.absence_end(group)) else { return false };
         origin == Origin::CaughtUp
             && times.sort_time < Some(until)
             && message.from != self.config.name

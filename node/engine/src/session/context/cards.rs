@@ -60,9 +60,6 @@ impl Core {
     /// Sends the card to the members of all groups, ahead of this node's next messages.
     pub(crate) fn show_card(&mut self) {
         self.cards.says_unattended = self.is_unattended();
-        if !self.config.is_messenger {
-            return self.endpoint.show_clock(self.now, self.config.epoch);
-        }
         let stamp = Stamp { micros: self.config.epoch, name: self.people.own_name().cloned() }.encode();
         let mut card = match self.config.host {
             Some(host) => HostTag::of(host).add_to_card(&stamp),

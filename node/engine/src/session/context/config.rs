@@ -59,8 +59,6 @@ pub struct SessionConfig {
     pub epoch: u64,
     /// Whether the node syncs. The simulator turns that off where it would hide a fault in catching up.
     pub syncs: bool,
-    /// Whether others see a messenger. If not, the node shows no card and admits no namesakes, like a program of the library.
-    pub is_messenger: bool,
     /// The host, if the user is a visitor. A visitor writes only to members of its group, and is removed with its host.
     pub host: Option<UserKey>,
     /// The rules for notifications. `!notify` changes them.
@@ -71,6 +69,8 @@ pub struct SessionConfig {
     pub resolves_quotes: bool,
     /// Whether no one types lines, as on a server. Without a screen either, the node follows the majority to a new founder.
     pub is_unattended: bool,
+    /// Whether a program reads the events. It would get the lines of the user's other computers only as `backfill`.
+    pub is_read_by_program: bool,
     /// The injected faults in force from the start.
     pub faults: Vec<FaultRule>,
     /// Whether input can wait, as from a pipe. A line that cannot wait fails with `busy`.
@@ -104,8 +104,8 @@ impl SessionConfig {
             seed: 0,
             epoch: 0,
             syncs: true,
-            is_messenger: true,
             is_unattended: false,
+            is_read_by_program: false,
             host: None,
             alerts: AlertRules::default(),
             notifies: false,

@@ -71,9 +71,7 @@ impl Core {
             self.sort_times.note_past(Chat::Group(group), floors.max().unwrap_or(0).saturating_sub(1));
         }
         let sort_time = self.sort_times.of_live(group, message, delivery.position.is_some(), written, today);
-        // The endpoint of a library program writes its labels itself.
-        if self.config.is_messenger
-            && let Some(card) = self.endpoint.stamp(id.sender.incarnation)
+        if let Some(card) = self.endpoint.stamp(id.sender.incarnation)
             && let Some(written) = written
         {
             let label = stamp::label(card, written, sort_time);

@@ -238,6 +238,13 @@ impl Core {
             || self.published.0.values().any(|group| group.visitors.contains(&key))
     }
 
+    /// Returns the user's visitors who are in any of her groups.
+    pub(crate) fn own_visitors(&self) -> BTreeSet<UserName> {
+        let members = self.rosters.groups().flat_map(|group| self.company(group));
+        let names = members.map(|(key, entry)| self.people.name_of(entry.name, key));
+        names.filter(|user| self.people.host_of(*user) == Some(self.config.name)).collect()
+    }
+
     /// Returns the users whom a group must neither hear nor answer.
     ///
     /// These are the retired keys. While one of them has a secret group's key, a thief could also enter with its successor.

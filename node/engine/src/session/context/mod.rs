@@ -31,6 +31,7 @@ mod sort_times;
 mod stays;
 mod strangers;
 mod subscriptions;
+mod turns;
 mod visitors_pages;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -63,6 +64,7 @@ use decury_tracker::protocol::frame_stream::StreamProtection;
 
 use crate::session::people::Output;
 pub(crate) use crate::session::people::People;
+pub(crate) use absences::LASTING;
 pub(crate) use cards::DAY;
 pub use config::{SessionConfig, TrackerChoice};
 use figures::RunStatistics;
@@ -121,6 +123,7 @@ pub(crate) struct Core {
     strangers: strangers::Strangers,
     pub(crate) stays: stays::OwnStays,
     pub(crate) devices: own_nodes::OwnNodes,
+    pub(crate) turns: turns::Turns,
     pub(crate) elsewhere: elsewhere::UnconfirmedElsewhere,
     pub(crate) offer_numbers: offer_numbers::OfferNumbers,
     /// Whether a person types the lines. A script is told of a line that cannot be sent, and may try again itself.
@@ -173,9 +176,7 @@ impl Core {
             endpoint.use_multicast();
         }
         endpoint.count_history_by(group_codec::is_line);
-        if config.is_messenger {
-            endpoint.admit_namesakes();
-        }
+        endpoint.admit_namesakes();
         if config.is_hidden {
             endpoint.hide();
         }
@@ -233,6 +234,7 @@ impl Core {
             seclusion: seclusion::Seclusion::new(restored),
             stays: stays::OwnStays::new(restored),
             devices: own_nodes::OwnNodes::default(),
+            turns: turns::Turns::default(),
             offer_numbers: offer_numbers::OfferNumbers::new(config.name, restored),
             elsewhere: elsewhere::UnconfirmedElsewhere::new(restored),
             secrets: SecretGroups::new(&config),

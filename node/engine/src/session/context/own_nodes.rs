@@ -3,12 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
+use decury::base::limits::MEMBERS_MAX;
+use decury::base::time::Instant;
 use decury::endpoint::{Correspondent, Endpoint};
 use decury::identity::UserKey;
 use decury_model::Login;
-use decury_model::payload::device::{Status, is_key_request};
+use decury_model::payload::device::{Status, Yields, is_key_request};
 
-use super::Core;
+use super::{Core, SessionConfig};
 
 /// The other nodes of this user.
 #[derive(Clone, Debug, Default)]
@@ -22,9 +24,38 @@ pub(crate) struct OwnNodes {
 pub(crate) struct OwnNode {
     pub(crate) node: Correspondent,
     pub(crate) status: Option<Status>,
+    yields: Yields,
+    pub(super) met_at: Instant,
+}
+
+/// What decides whether a computer has the user's place in a group.
+#[derive(Clone, Copy, Debug)]
+struct Candidate<'a> {
+    /// `None` for this computer.
+    own: Option<&'a OwnNode>,
+    started: (u64, Incarnation),
+    yields: Yields,
+    /// The number of other users in its view.
+    company: usize,
+}
+
+impl Candidate<'_> {
+    fn is_full(&self) -> bool {
+        self.company + 1 >= MEMBERS_MAX
+    }
+}
+
+impl SessionConfig {
+    pub(crate) fn yields(&self) -> Yields {
+        if self.is_read_by_program { Yields::UnlessFirst } else { Yields::Always }
+    }
 }
 
 impl OwnNode {
+    pub(crate) fn new(node: Correspondent, now: Instant) -> OwnNode {
+        OwnNode { node, status: None, yields: Yields::default(), met_at: now }
+    }
+
     /// Returns the other users in its view of a group, if it is in that group.
     pub(crate) fn company(&self, id: GroupId) -> Option<&[UserKey]> {
         self.status.as_ref()?.groups.iter().find(|(its, _)| *its == id).map(|(_, users)| &users[..])
@@ -43,6 +74,10 @@ impl OwnNodes {
 
     pub(crate) fn contains(&self, node: Incarnation) -> bool {
         self.nodes.contains_key(&node)
+    }
+
+    pub(crate) fn note_yields(&mut self, node: Incarnation, yields: Yields) {
+        self.nodes.entry(node).and_modify(|own| own.yields = yields);
     }
 
     /// Whether any of them is in this group.
@@ -168,12 +203,16 @@ impl Core {
         let before = own.clone();
         own.status = Some(status.clone());
         for (id, users) in status.groups.iter() {
-            let Some(group) = self.rosters.groups().find(|group| self.rosters.id(*group) == Some(*id)) else {
-                continue;
-            };
+            let Some(group) = self.rosters.with_id(*id) else { continue };
             for &key in before.company(*id).unwrap_or_default().iter().chain(users.iter()) {
                 self.set_staying(group, key, users.contains(&key));
             }
+            if !users.is_empty() && !self.endpoint.has_company(group) {
+                self.end_absence(group);
+            }
+        }
+        for group in self.groups.joined() {
+            self.approach_members(group);
         }
     }
 
@@ -188,13 +227,71 @@ impl Core {
         self.company_elsewhere(group).filter_map(name).collect()
     }
 
-    /// Returns the computer that has started first among those in a group, unless it is this one.
+    /// Returns the user's computers in a group, this one included, in the order in which they have started.
+    fn candidates(&self, group: GroupName) -> Vec<Candidate<'_>> {
+        let mut candidates = vec![Candidate {
+            own: None,
+            started: (self.devices.started, self.endpoint.incarnation()),
+            yields: self.config.yields(),
+            company: self.view(group).map_or(0, |view| view.members.len() - 1),
+        }];
+        for own in self.devices.nodes.values() {
+            if let Some(status) = &own.status
+                && let Some(users) = self.rosters.id(group).and_then(|id| own.company(id))
+            {
+                let started = (status.started, own.node.incarnation);
+                candidates.push(Candidate {
+                    own: Some(own),
+                    started,
+                    yields: own.yields,
+                    company: users.len(),
+                });
+            }
+        }
+        candidates.sort_by_key(|candidate| candidate.started);
+        candidates
+    }
+
+    /// Returns the computer that has the user's place in a group, or is the one to take it, unless that is this one.
+    ///
+    /// It is the one that has other users in its view, and the time of starting breaks ties. A full view counts first, since a
+    /// place in it would be lost. But the computer that has started first always leads if it would not yield.
+    fn leading(&self, group: GroupName) -> Option<&OwnNode> {
+        if self.devices.is_empty() {
+            return None;
+        }
+        let candidates = self.candidates(group);
+        if candidates[0].yields != Yields::Always {
+            return candidates[0].own;
+        }
+        candidates.iter().min_by_key(|candidate| (!candidate.is_full(), candidate.company == 0))?.own
+    }
+
     pub(crate) fn leader(&self, group: GroupName) -> Option<&Correspondent> {
+        self.leading(group).map(|own| &own.node)
+    }
+
+    /// Returns the other computer that is in a view with other users. The leader counts first.
+    pub(super) fn holder(&self, group: GroupName) -> Option<&OwnNode> {
         let id = self.rosters.id(group)?;
-        let members = self.devices.nodes.values().filter(|own| own.company(id).is_some());
-        let ranked =
-            members.filter_map(|own| Some(((own.status.as_ref()?.started, own.node.incarnation), own)));
-        let (rank, first) = ranked.min_by_key(|(rank, _)| *rank)?;
-        (rank < (self.devices.started, self.endpoint.incarnation())).then_some(&first.node)
+        let mut others = self.leading(group).into_iter().chain(self.devices.nodes.values());
+        others.find(|own| own.company(id).is_some_and(|users| !users.is_empty()))
+    }
+
+    /// Whether a computer has the user's place in a group, and would give it to another one. `None` is this computer.
+    ///
+    /// In a full view, someone who waits could take the place in between.
+    pub(super) fn would_yield(&self, group: GroupName, own: Option<&OwnNode>) -> bool {
+        let node = own.map_or(self.endpoint.incarnation(), |own| own.node.incarnation);
+        let candidates = self.candidates(group);
+        let Some(rank) = candidates.iter().position(|candidate| candidate.started.1 == node) else {
+            return false;
+        };
+        let is_willing = match candidates[rank].yields {
+            Yields::Never => false,
+            Yields::UnlessFirst => rank > 0,
+            Yields::Always => true,
+        };
+        is_willing && candidates[rank].company > 0 && !candidates[rank].is_full()
     }
 }

@@ -152,6 +152,10 @@ impl Rosters {
         self.0.entry(group).and_modify(|known| known.awaits_first = true);
     }
 
+    pub(crate) fn awaits_first(&self, group: GroupName) -> bool {
+        self.0.get(&group).is_some_and(|known| known.awaits_first)
+    }
+
     /// Returns whether a roster that has come is the first one since then.
     pub(crate) fn take_awaited(&mut self, group: GroupName) -> bool {
         self.0.get_mut(&group).is_some_and(|known| std::mem::take(&mut known.awaits_first))
@@ -186,6 +190,10 @@ impl Rosters {
 
     pub(crate) fn id(&self, group: GroupName) -> Option<GroupId> {
         self.0.get(&group).map(|known| known.id)
+    }
+
+    pub(crate) fn with_id(&self, id: GroupId) -> Option<GroupName> {
+        self.groups().find(|group| self.id(*group) == Some(id))
     }
 
     pub(crate) fn order(&self, group: GroupName) -> Option<Order> {
@@ -426,11 +434,11 @@ impl Core {
         }
         view.is_settled = true;
         let users: Vec<UserKey> = view.users.keys().copied().collect();
-        // The others still have the user's former floor.
-        if std::mem::take(is_rejoined) {
+        // The others still have the user's former floor. In a secret group, her absence takes the place of that.
+        if std::mem::take(is_rejoined) && self.absence_end(group).is_none() {
             self.append(JournalRecord::Horizon { chat: Chat::Group(group), sort_time: above_past });
         }
-        if users.iter().any(|key| *key != self.me) {
+        if !users.is_empty() || self.company_elsewhere(group).next().is_some() {
             self.end_absence(group);
         }
         for key in users {

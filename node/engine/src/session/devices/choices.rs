@@ -84,6 +84,19 @@ impl Choices {
         self.expected.get(&Choice::Group(group, None).subject()).map(|dated| dated.choice.clone())
     }
 
+    /// Returns when the user has joined a group on another computer, while this node has yet to follow that.
+    pub(crate) fn joined_elsewhere_at(&self, group: GroupName) -> Option<u64> {
+        match self.expected.get(&Choice::Group(group, None).subject())? {
+            &DatedChoice { at, choice: Choice::Group(_, Some(_)) } => Some(at),
+            _ => None,
+        }
+    }
+
+    /// Whether the user's last decision about a group is as late as this date, but for new keys.
+    pub(crate) fn is_as_late(&self, group: GroupName, at: u64) -> bool {
+        at <= self.date_of(group).saturating_add(AFTER_ALL_KEYS)
+    }
+
     /// Returns the date of the user's last decision about being in a group.
     pub(crate) fn date_of(&self, group: GroupName) -> u64 {
         self.made.get(&Choice::Group(group, None).subject()).map_or(0, |dated| dated.at)

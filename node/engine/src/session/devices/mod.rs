@@ -1,7 +1,8 @@
 //! Keeps the user's computers in step (`docs/guide/computers.md`).
 //!
 //! They tell each other the user's decisions, and which groups they are in. `sync` copies the messages. A view has one node
-//! for each name, so the computer that has started first takes the user's place, and each other one stays in a view alone.
+//! for each name, so one computer has the user's place, and each other one stays in a view alone. The place goes to the one on which
+//! she writes (`context/turns.rs`).
 
 mod choices;
 mod erasures;
@@ -22,7 +23,7 @@ use decury_model::payload::device::{CHOICES_MAX, DeviceNote, FACTS_MAX, GroupCho
 use decury_model::people::choice::{Choice, DatedChoice};
 use decury_model::{Chat, DeviceNotice, JournalRecord, Login, Restored};
 
-use crate::session::context::{Core, Effect, OwnNode, Part};
+use crate::session::context::{Core, Effect, LASTING, OwnNode, Part};
 use choices::Choices;
 use erasures::erasure_notes;
 pub(crate) use introductions::{INTRODUCTION, Introductions};
@@ -100,6 +101,10 @@ fn notes<'a>(core: &Core, choices: impl Iterator<Item = &'a DatedChoice>) -> Vec
         if place.is_none() && core.stays.removed.contains(&handle) {
             groups.push(DeviceNote::Removed(Box::new(choice.clone())));
         }
+        if let Some(end) = core.absence_end(handle) {
+            let end = if end == LASTING { dated.at } else { end };
+            groups.push(DeviceNote::Returned(Box::new(choice.conversation.identity.clone()), end));
+        }
         groups.push(DeviceNote::Group(Box::new(choice)));
     }
     let note = |some: &[&DatedChoice]| DeviceNote::Choices(some.iter().copied().cloned().collect());
@@ -139,9 +144,11 @@ impl Devices {
         let was_alone = former.is_empty();
         let own = core.capable_nodes(core.me).into_iter().filter(|node| node.name == core.config.name);
         for node in own.take(NODES_MAX).collect::<Vec<_>>() {
-            let status = former.remove(&node.incarnation).and_then(|known| known.status);
+            let mut own =
+                former.remove(&node.incarnation).unwrap_or_else(|| OwnNode::new(node.clone(), core.now));
             self.links.entry(node.incarnation).or_insert_with(|| Link::new(core, &self.choices));
-            core.devices.nodes.insert(node.incarnation, OwnNode { node, status });
+            own.node = node;
+            core.devices.nodes.insert(own.node.incarnation, own);
         }
         self.links.retain(|node, _| core.devices.contains(*node));
         if was_alone != core.devices.is_empty() {
@@ -159,7 +166,9 @@ impl Devices {
             let Some(to) = core.devices.nodes.get(node).map(|own| own.node.clone()) else { continue };
             // With the status, the other node enters a group without asking for the user's place.
             let status = status(core);
+            let yields = DeviceNote::Yields(core.config.yields());
             if link.told.as_ref() != Some(&status)
+                && (link.told.is_some() || core.send_private(&to, yields.encode()).is_ok())
                 && core.send_private(&to, DeviceNote::Status(status.clone()).encode()).is_ok()
             {
                 link.told = Some(status);
@@ -185,7 +194,7 @@ impl Devices {
                     core.notice(None, DeviceNotice::Following(group, users.clone()));
                 }
                 self.following.insert(group, users);
-            } else {
+            } else if !core.turns.has_turn(group) {
                 self.give_way(core, group, company);
             }
         }
@@ -213,6 +222,11 @@ impl Devices {
         match *record {
             JournalRecord::Chosen(ref dated) => {
                 self.share(core, &DeviceNote::Choices([(**dated).clone()].into_iter().collect()));
+            }
+            JournalRecord::Absence { group, until: Some(end) } if end != LASTING => {
+                if let Some(conversation) = core.conversation(group) {
+                    self.share(core, &DeviceNote::Returned(Box::new(conversation.identity), end));
+                }
             }
             JournalRecord::Erased(chat, ref erasure, _) => {
                 for link in self.links.values_mut() {
@@ -247,7 +261,8 @@ impl Devices {
         }
     }
 
-    fn share(&mut self, core: &mut Core, note: &DeviceNote) {
+    /// Tells all other computers in reach.
+    pub(crate) fn share(&mut self, core: &mut Core, note: &DeviceNote) {
         for link in self.links.values_mut() {
             match note {
                 DeviceNote::Choices(choices) => link.unsent.extend(notes(core, choices.iter())),
@@ -302,8 +317,10 @@ impl Devices {
 impl Part for Devices {
     fn timeout(&self, core: &Core) -> Option<Wakeup> {
         let split = self.given_up.iter().filter(|(group, _)| is_split(core, **group));
-        let at = split.filter_map(|(_, former)| former.stays_until).min()?;
-        Some(Wakeup { at, reason: "session: let a split group merge" })
+        let merge = split.filter_map(|(_, former)| former.stays_until).min();
+        let merge = merge.map(|at| Wakeup { at, reason: "session: let a split group merge" });
+        let turn = core.turns.deadline().map(|at| Wakeup { at, reason: "session: end a turn" });
+        Wakeup::earliest(merge, turn)
     }
 
     fn handle_timeout(&mut self, core: &mut Core) {

@@ -27,6 +27,18 @@ pub(crate) struct ReceivedFacts {
 }
 
 impl KnownGroup {
+    /// Whether the facts are worth sending.
+    pub(super) fn has_content(&self) -> bool {
+        let GroupFacts { title, charter, names, .. } = &self.stored.facts;
+        title.0 > 0 || charter.is_some() || !names.is_empty()
+    }
+
+    /// Returns the note that shows a node its own user's return (`history_gate.rs`).
+    fn return_note(&self, core: &Core, node: Incarnation, id: GroupId) -> Option<Note> {
+        let presence = self.stored.presences.get(&core.endpoint.certificate(node)?.user)?;
+        presence.is_in.then(|| Note::Presence([id].into_iter().collect(), Box::new(presence.clone())))
+    }
+
     pub(super) fn note(&self, core: &Core, group: GroupName, id: GroupId) -> Note {
         let mut facts = self.stored.facts.clone();
         let seen = |&key: &UserKey| {
@@ -57,10 +69,11 @@ impl Facts {
     /// Sends the facts to the members of each view that lack them, and a new key to all who are entitled to it.
     pub(crate) fn share(&mut self, core: &mut Core) {
         for (&group, known) in &mut self.groups {
-            let GroupFacts { title, charter, names, .. } = &known.stored.facts;
-            let has_content = title.0 > 0 || charter.is_some() || !names.is_empty();
-            let has_new_key = charter.as_ref().and_then(Charter::key).is_some();
-            let Some(id) = present_id(core, group).filter(|_| has_content) else { continue };
+            let Some(id) = present_id(core, group) else { continue };
+            if !known.has_content() {
+                continue;
+            }
+            let has_new_key = known.stored.facts.charter.as_ref().and_then(Charter::key).is_some();
             let view = core.view(group);
             let is_member = |node: Incarnation| {
                 view.iter().flat_map(|view| &view.members).any(|it| it.id.incarnation == node)
@@ -88,8 +101,9 @@ impl Facts {
                 if known.told.contains_key(&node.incarnation) {
                     continue;
                 }
-                let note = known.note(core, group, id);
-                if core.send_private(&node, note.encode()).is_ok() {
+                let notes =
+                    [known.return_note(core, node.incarnation, id), Some(known.note(core, group, id))];
+                if notes.iter().flatten().all(|note| core.send_private(&node, note.encode()).is_ok()) {
                     known.told.insert(node.incarnation, user);
                     // The node may not have known their users, or the ids in them.
                     known.told_presences.remove(&node.incarnation);
@@ -110,8 +124,11 @@ impl Facts {
 
     /// Gives the tracker the new keys for absent members.
     pub(crate) fn post(&mut self, core: &mut Core, outbox: &mut Outbox) {
+        if !core.tracker.can_post() {
+            return;
+        }
         for (&group, known) in &self.groups {
-            let Some(id) = core.secrets.present_id(group).filter(|_| core.is_signed_in()) else { continue };
+            let Some(id) = core.secrets.present_id(group) else { continue };
             let gone = known.stored.facts.charter.iter().flat_map(|charter| charter.gone());
             let statements = Vec::from_iter(gone.filter_map(|key| core.people.statement_about(key)));
             for (&key, &name) in &known.stored.unposted {
@@ -157,6 +174,9 @@ impl Facts {
                 .is_some_and(|(key, charter)| charter.fits(key))
         };
         let named = core.secrets.names().filter(|group| core.returns_to(*group)).find(fits);
+        if let Some(known) = named.or(core.rosters.with_id(*id)).and_then(|it| self.groups.get_mut(&it)) {
+            known.gate.note_heard(*from);
+        }
         if let Some(group) = named {
             self.merge_charter(core, group, facts);
         }

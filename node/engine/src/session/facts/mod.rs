@@ -7,6 +7,7 @@ mod exchange;
 mod following;
 mod handover;
 mod hearsay;
+mod history_gate;
 mod key_holders;
 mod late_news;
 mod left_out;
@@ -81,6 +82,7 @@ struct KnownGroup {
     invited_back: BTreeSet<UserKey>,
     /// The sort times of the messages that may belong below the line about the last change of the key, and would stand above it.
     around_key_change: Range<u64>,
+    gate: history_gate::HistoryGate,
 }
 
 /// Returns a user's node and key, if the node is in reach and reads notes.
@@ -153,6 +155,7 @@ impl Facts {
     /// Forgets a group that the user has left.
     pub(crate) fn forget(&mut self, core: &mut Core, group: GroupName) {
         self.groups.remove(&group);
+        core.endpoint.hold_events(group, false);
         core.published.forget(group);
     }
 
@@ -226,6 +229,7 @@ impl Facts {
             view.members.iter().map(|member| member.id.incarnation).collect();
         known.told.retain(|node, _| known.present.contains(node) == present.contains(node));
         known.present = present;
+        known.gate.handle_view(core, group);
         if let Some(key) = core.secrets.key(group) {
             let charter = &mut known.stored.facts.charter;
             *charter =
@@ -253,7 +257,13 @@ impl Part for Facts {
     }
 
     fn timeout(&self, core: &Core) -> Option<Wakeup> {
-        Some(Wakeup { at: self.next_orphaned(core)?, reason: "session: follow the last person" })
+        let orphaned =
+            self.next_orphaned(core).map(|at| Wakeup { at, reason: "session: follow the last person" });
+        let gate = self.groups.values().filter_map(|known| known.gate.deadline()).min();
+        Wakeup::earliest(
+            orphaned,
+            gate.map(|at| Wakeup { at, reason: "session: catch up without the facts" }),
+        )
     }
 
     fn handle_timeout(&mut self, core: &mut Core) {

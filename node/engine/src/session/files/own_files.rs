@@ -1,6 +1,6 @@
 //! Tells the user of a new computer whether it has everything, so that she knows when the old one may go.
 //!
-//! Only the old computer knows what sync does not bring, such as a group that she has left. So the new one asks it last.
+//! Only the old computer knows what sync does not bring, such as a group that she has left, or a visitor. So the new one asks it last.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -32,7 +32,7 @@ enum Stage {
     Fetching,
     /// Nothing was left to fetch at the last check, when this was the number of the last offer.
     Quiet(u32),
-    /// These computers have not answered. The others have named these conversations.
+    /// These computers have not answered. The others have named these things.
     Asking { silent: BTreeSet<Incarnation>, unshared: BTreeSet<String>, lacking_files: usize },
 }
 
@@ -55,7 +55,7 @@ impl Files {
             (Stage::Asking { silent, lacking_files, .. }, _)
                 if silent.iter().any(|it| core.devices.contains(*it)) =>
             {
-                return self.tell_copied(core, Copied { lacking_files, lacking_conversations: None });
+                return self.tell_copied(core, Copied { lacking_files, left_behind: None });
             }
             (Stage::Quiet(earlier), Some(lacking_files)) if earlier == last => {
                 let mut silent = BTreeSet::new();
@@ -72,7 +72,7 @@ impl Files {
         self.await_own_files(core);
     }
 
-    /// Handles that another computer has named the conversations which it does not sync with this one.
+    /// Handles that another computer has named what this one does not get from it.
     pub(crate) fn handle_unshared(&mut self, core: &mut Core, node: Incarnation, names: &[String]) {
         let Some(OwnFilesWait { stage: Stage::Asking { silent, unshared, lacking_files }, .. }) =
             &mut self.own_files
@@ -82,8 +82,8 @@ impl Files {
         silent.remove(&node);
         unshared.extend(names.iter().cloned());
         if silent.is_empty() {
-            let lacking_conversations = Some(std::mem::take(unshared).into_iter().collect());
-            let copied = Copied { lacking_files: *lacking_files, lacking_conversations };
+            let left_behind = Some(std::mem::take(unshared).into_iter().collect());
+            let copied = Copied { lacking_files: *lacking_files, left_behind };
             self.tell_copied(core, copied);
         }
     }

@@ -334,7 +334,6 @@ impl Groups {
         let order = view.order;
         let is_first = !core.returns_to(group);
         if is_first {
-            core.note_entering(group);
             core.prepare_history(group);
         }
         core.append(JournalRecord::Joined { group, order, key: core.secrets.key(group) });

@@ -353,7 +353,7 @@ impl Keeper {
 
 impl Part for Keeper {
     fn timeout(&self, core: &Core) -> Option<Wakeup> {
-        let can_store = core.is_signed_in();
+        let can_store = core.tracker.can_post();
         let due = |kept: &KeptGroup| {
             let letters = kept.absent.values().filter_map(|absent| absent.due(kept.rank));
             letters.filter(|_| can_store).chain(kept.report_at).min()
@@ -380,7 +380,7 @@ impl Part for Keeper {
                 }
             }
             for (&user, absent) in &mut kept.absent {
-                if core.is_signed_in() && absent.due(kept.rank).is_some_and(|at| at <= core.now) {
+                if core.tracker.can_post() && absent.due(kept.rank).is_some_and(|at| at <= core.now) {
                     absent.stage = KeeperStage::Asking;
                     core.ask(Asker::Keeper, TrackerQuestion::Find { user });
                 }
@@ -396,7 +396,7 @@ impl Part for Keeper {
             open.all(|absent| absent.is_idle(kept.rank) && !core.awaits_delivery(*group))
                 && kept.in_doubt(core, *group).is_empty()
         };
-        !core.is_signed_in() || self.groups.iter().all(is_idle)
+        !core.tracker.can_post() || self.groups.iter().all(is_idle)
     }
 
     fn give_up(&mut self, core: &mut Core) {

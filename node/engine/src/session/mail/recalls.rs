@@ -60,7 +60,7 @@ impl MailRecalls {
         self.set(core, to, Some(wish));
         // An earlier question may have passed the tracker before these letters did.
         self.asked.take_if(|asked| asked.to == to);
-        if core.is_signed_in() {
+        if core.tracker.can_post() {
             *self.unreported.entry(to).or_default() += lines;
             self.ask(core);
         } else {
@@ -73,7 +73,7 @@ impl MailRecalls {
         if self.asked.is_some() {
             return;
         }
-        if core.is_signed_in()
+        if core.tracker.can_post()
             && let Some((&to, wish)) = self.wishes.first_key_value()
         {
             let (question, letters) = question(to, wish);

@@ -145,5 +145,6 @@ impl PrivateMessages {
             core.record_fate(by, id, Receipt::Delivered);
             core.emit(SessionEvent::Receipt { id, by, late: Some(private_codec::text(id, message.text)) });
         }
+        core.settle_elsewhere(by, |other| other == id);
     }
 }

@@ -20,7 +20,8 @@
 //! 5. `private/letters.rs` reports `stored`.
 //! 6. When Bob signs in, his `mail/inbox.rs` opens the stored message. Once it is on his disk, it is shown, and the tracker replaces it
 //!    with a receipt for the sender.
-//! 7. The sender's inbox pushes `Effect::Receipt`, and `private/letters.rs` reports `receipt`.
+//! 7. The sender's inbox pushes `Effect::Receipt`, and `private/letters.rs` reports `receipt`. If another computer of the
+//!    sender reads her mailbox, that one passes the receipt on.
 
 mod letters;
 mod programs;
@@ -153,7 +154,7 @@ impl PrivateMessages {
                 self.look_for(core, to);
             }
             // The question to the tracker stays open, but its answer may take longer than the program runs.
-            let is_stuck = self.queues.stage(to) == Some(QueueStage::Asking) && !core.is_signed_in();
+            let is_stuck = self.queues.stage(to) == Some(QueueStage::Asking) && !core.tracker.can_post();
             if is_stuck
                 && core.keeps_unsent()
                 && core.namesake_in_reach(to).is_none()

@@ -364,7 +364,7 @@ impl PrivateQueues {
             .last()
     }
 
-    pub(super) fn find(&mut self, to: UserName, id: MessageId) -> Option<&mut PrivateMessage> {
+    pub(crate) fn find(&mut self, to: UserName, id: MessageId) -> Option<&mut PrivateMessage> {
         self.queues.get_mut(&to)?.messages.iter_mut().find(|message| message.id == id)
     }
 

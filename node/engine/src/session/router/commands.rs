@@ -199,12 +199,14 @@ impl Session {
         self.waiting.defer(&mut self.core, WaitingLine::Again(InputLine { re, command }));
     }
 
-    /// Executes a line that has waited. It may have to wait again.
-    pub(super) fn retry(&mut self, line: WaitingLine) {
-        match line {
-            WaitingLine::Task(GroupCommand { re, group, action }) => self.act_on(re, Some(group), action),
-            WaitingLine::Private { re, to, id, text } => self.write_as(re, to, id, text),
-            WaitingLine::Again(line) => self.execute(line),
+    /// Executes the lines that have waited. They may have to wait again.
+    pub(super) fn retry_lines(&mut self) {
+        for line in self.waiting.take() {
+            match line {
+                WaitingLine::Task(GroupCommand { re, group, action }) => self.act_on(re, Some(group), action),
+                WaitingLine::Private { re, to, id, text } => self.write_as(re, to, id, text),
+                WaitingLine::Again(line) => self.execute(line),
+            }
         }
     }
 

@@ -39,6 +39,13 @@ impl Session {
             }
             DeviceNote::Group(choice) => self.merge_group(*choice),
             DeviceNote::Removed(choice) => self.take_removal(&choice),
+            DeviceNote::Returned(identity, end) => core.note_return(&identity, end),
+            DeviceNote::Receipt(name, key, id) => {
+                let by = core.people.name_of(name, key);
+                self.private.handle_receipt(core, by, id);
+            }
+            DeviceNote::Yields(yields) => core.devices.note_yields(node, yields),
+            DeviceNote::PlaceWanted(id) => core.handle_place_wanted(id),
             DeviceNote::People(facts) => {
                 core.update_people(|people| facts.into_iter().for_each(|it| people.adopt(it)))
             }
@@ -73,12 +80,17 @@ impl Session {
         }
     }
 
-    /// Tells another computer of the user which conversations have messages that it does not get from this one.
+    /// Tells another computer of the user what it does not get from this one.
     fn name_unshared(&mut self, node: Incarnation) {
         let core = &mut self.core;
         let Some(own) = core.devices.nodes.get(&node).map(|own| own.node.clone()) else { return };
         let names = core.screen_names();
-        let mut unshared = Vec::new();
+        // A visitor's node must not run twice, so it is never copied.
+        let visitors = core.own_visitors().into_iter();
+        let mut unshared = Vec::from_iter(visitors.map(|user| format!("your visitor {}", names.name(user))));
+        if self.files.room().opened > 0 {
+            unshared.push("the files that you have opened".to_owned());
+        }
         for (chat, highest) in core.sort_times.conversations() {
             let is_erased = core.intake.erasures.get(&chat).is_some_and(|it| it.dates.sort_time >= highest);
             if !is_erased && !self.sync.shares(chat, node) {
@@ -99,7 +111,7 @@ impl Session {
     fn take_receipt(&mut self, id: GroupId, user: UserName, range: MessageRange) {
         let core = &mut self.core;
         if range.sender.incarnation == core.endpoint.incarnation()
-            && let Some(group) = core.groups.with_id(id)
+            && let Some(group) = core.rosters.with_id(id)
         {
             core.record_receipt(Chat::Group(group), user, range, Receipt::Delivered);
             self.keeper.settle(core, group, user, range);

@@ -29,6 +29,7 @@ impl Session {
             // The others may have given this node up meanwhile, and it would not notice.
             self.devices.tell_anew(&mut self.core);
             self.sync.compare_anew(self.core.now);
+            self.facts.handle_sleep();
             self.sleep.wake_up(&mut self.core, slept);
         }
     }

@@ -5,6 +5,7 @@
 
 use decury::base::address::outside_address;
 use decury::endpoint::Cause;
+use decury_model::payload::device::DeviceNote;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::group_codec;
 use decury_model::people::choice::{Choice, DatedChoice};
@@ -53,7 +54,7 @@ impl Session {
     fn handle_effect(&mut self, effect: Effect) {
         let Session { core, outbox, .. } = self;
         match effect {
-            Effect::RetryLines => self.waiting.take().into_iter().for_each(|line| self.retry(line)),
+            Effect::RetryLines => self.retry_lines(),
             Effect::RosterMerged(group, before) => {
                 core.strike_off_removed(group);
                 self.facts.show_names(core);
@@ -97,7 +98,14 @@ impl Session {
                 Some(group) => self.keeper.handle_posted(core, (group, label.to), result),
                 None => self.private.handle_posted(core, outbox, label, result),
             },
-            Effect::Receipt(by, id) => self.private.handle_receipt(core, by, id),
+            Effect::Receipt(by, id) => {
+                if self.private.queues.find(by, id).is_none()
+                    && let Some(key) = core.people.key(by)
+                {
+                    self.devices.share(core, &DeviceNote::Receipt(by.into(), key, id));
+                }
+                self.private.handle_receipt(core, by, id);
+            }
             Effect::MailOpened(done) => {
                 if self.inbox.handle_opened(core, &done) {
                     self.group_mail.receive(core, &mut self.inbox);
@@ -112,7 +120,7 @@ impl Session {
                     && core.people.key(name) == Some(key)
                     && !core.people.is_retired(key);
                 if has_mailbox
-                    && core.is_signed_in()
+                    && core.tracker.can_post()
                     && core.config.host.is_none()
                     && core.capable_nodes(key).is_empty()
                 {
@@ -193,7 +201,10 @@ impl Session {
             Effect::GroupLetters(group) => self.sync.handle_group_letters(core, group),
             Effect::ShareFloors(group) => self.sync.share_floors(core, group),
             Effect::ShareSubscribers => self.devices.share_subscribers(core),
-            Effect::StepAside(group) => self.groups.step_aside(core, group),
+            Effect::StepAside(group) => {
+                self.groups.step_aside(core, group);
+                self.devices.look(core);
+            }
             Effect::Follow(group, order) => self.groups.follow(core, group, order),
             Effect::Rekeyed(group) => {
                 self.facts.limit_roster(core, group);

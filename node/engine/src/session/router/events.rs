@@ -57,6 +57,8 @@ impl Session {
             } else if !self.group_mail.deliver(&mut self.core, &mut self.inbox)
                 && !self.sync.advance(&mut self.core)
             {
+                // A view that has settled may have made records.
+                self.follow_records();
                 return self.core.poll_event();
             }
             self.settle();
@@ -82,9 +84,7 @@ impl Session {
                 self.groups.forget_full_view(group);
                 let before = core.census(group);
                 core.enrol_view(group, Some(&view), cause);
-                if self.groups.is_steady(core, group) {
-                    core.record_member_lines(group, &before);
-                }
+                let is_steady = self.groups.is_steady(core, group);
                 core.note_met(group, &view, |name| joined.contains(name));
                 self.note_view(group, &view, if cause == Cause::Leave { &left } else { &[] });
                 let core = &self.core;
@@ -94,6 +94,10 @@ impl Session {
                 self.core.emit(SessionEvent::View { group, view: view.clone(), joined, left, away, cause });
                 if self.core.groups.is_member(group) {
                     self.facts.handle_view(&mut self.core, group, &view);
+                }
+                // Only now has a removed user who is invited again become a member.
+                if is_steady {
+                    self.core.record_member_lines(group, &before);
                 }
                 self.sleep.note_view(&mut self.core, group, cause);
             }
@@ -190,7 +194,8 @@ impl Session {
         }
     }
 
-    fn deliver(&mut self, message: Message) {
+    pub(super) fn deliver(&mut self, message: Message) {
+        let Some(message) = self.facts.pass_gate(&mut self.core, message) else { return };
         let Message {
             group,
             from,
@@ -223,6 +228,9 @@ impl Session {
             let is_steady = self.core.returns_to(group) && self.groups.is_steady(&self.core, group);
             self.note_view(group, &view, &[]);
             let core = &mut self.core;
+            if !core.returns_to(group) {
+                core.note_entering(group, self.devices.choices.joined_elsewhere_at(group));
+            }
             let has_letters = self.group_mail.handle_joined(group, core.group_id(group, view.order));
             self.groups.handle_joined(core, group, view.clone());
             let sent_before = self.waiting.saved.sent_before(core, group);
@@ -231,13 +239,13 @@ impl Session {
             }
             let before = core.census(group);
             core.enrol_view(group, Some(&view), Cause::Merge);
-            if is_steady {
-                core.record_member_lines(group, &before);
-            }
             core.note_met(group, &view, |_| true);
             core.look_for_known_members();
             self.facts.show_title(core, group);
             self.facts.handle_view(core, group, &view);
+            if is_steady {
+                core.record_member_lines(group, &before);
+            }
             if has_letters || core.is_subscribed(group) {
                 self.inbox.rewind(core);
             }

@@ -1,5 +1,6 @@
 //! Executes a command for a group, as far as this node's state in that group allows.
 
+use bytes::Bytes;
 use decury::base::id::GroupName;
 use decury::endpoint::SendError;
 use decury::order::Order;
@@ -20,9 +21,9 @@ impl Session {
         let Some(group) = self.groups.target(&mut self.core, re, group) else { return };
         // A job that runs `decury send` does not know in which network the computer is.
         let is_job = |line: LineNumber| line.is_local() && !self.core.timeline.has_screen(line.front_end);
-        let is_written =
+        let is_typed =
             re.is_some_and(|re| !is_job(LineNumber::split(re))) && matches!(action, GroupAction::Send(_));
-        if is_written || matches!(action, GroupAction::Join(_) | GroupAction::Invite) {
+        if is_typed || matches!(action, GroupAction::Join(_) | GroupAction::Invite) {
             self.core.note_used(group);
         }
         let line = GroupCommand { re, group, action };
@@ -87,6 +88,9 @@ impl Session {
             GroupAction::Send(_) if core.has_shunned_member(group) => {
                 self.waiting.defer(core, waiting(action))
             }
+            GroupAction::Send(ref payload) if is_written(payload) && core.claim_place(group) => {
+                self.waiting.defer(core, waiting(action))
+            }
             GroupAction::Send(payload) => match core.endpoint.send(core.now, group, payload.clone()) {
                 Ok(id) => {
                     self.waiting.saved.note_sent(core, group, id, &payload);
@@ -127,7 +131,13 @@ impl Session {
                 let state = core.endpoint.order_state(group).unwrap_or_default();
                 core.emit(SessionEvent::Held { re, group, waiting: core.endpoint.held(group), state });
             }
+            GroupAction::Leave if core.turns.is_claimed(group) => self.waiting.defer(core, waiting(action)),
             GroupAction::Leave => self.depart(re, group),
         }
     }
+}
+
+/// Whether the user has written a message for the members. A subscription is only for their nodes, and sync serves it as well.
+fn is_written(payload: &Bytes) -> bool {
+    group_codec::subscription(payload).is_none()
 }

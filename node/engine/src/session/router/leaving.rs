@@ -16,11 +16,13 @@ use decury_model::people::choice::{Choice, DatedChoice};
 
 use super::waiting_lines::GroupAction;
 use crate::session::Session;
-use crate::session::context::Access;
+use crate::session::context::{Access, LASTING};
 use crate::session::facts::send_presence;
 
 /// How long before a member was last seen its departure may be dated, in microseconds: an hour. It has come back otherwise.
 const SEEN_AFTER_MAX: u64 = 3_600 * 1_000_000;
+/// How far in the future the user's own return may be dated. A later date stems from a wrong clock, and would hide messages.
+const RETURN_AHEAD_MAX: u64 = 3_600 * 1_000_000;
 
 impl Session {
     /// Leaves a group, by default the current one. A person who is its last admin is first asked for a successor.
@@ -111,22 +113,41 @@ impl Session {
     /// Handles a presence, which proves itself. `node` has sent it if that waits for this user's answer.
     pub(super) fn handle_presence(&mut self, node: Option<Incarnation>, ids: &[GroupId], presence: Presence) {
         if presence.user == self.core.me {
-            self.handle_own_departure(node, ids, &presence);
+            self.handle_own_presence(node, ids, &presence);
         } else if let Some(group) = self.facts.group_of(&self.core, ids, presence.user) {
             self.facts.take_presence(&mut self.core, group, presence);
         }
     }
 
-    /// Leaves a group that the user has left on another computer, or tells a member that the user has joined it since.
-    fn handle_own_departure(&mut self, node: Option<Incarnation>, ids: &[GroupId], presence: &Presence) {
+    /// Handles what the user has signed, perhaps on another computer.
+    fn handle_own_presence(&mut self, node: Option<Incarnation>, ids: &[GroupId], presence: &Presence) {
         let (core, Some(&id)) = (&self.core, ids.first()) else { return };
         let returned = core.rosters.groups().find(|group| self.facts.has_had_id(core, *group, id));
-        let Some(group) = returned
-            .or_else(|| core.groups.entering(id))
-            .filter(|_| !presence.is_in && presence.is_genuine())
-        else {
-            return;
-        };
+        let Some(group) = returned.or_else(|| core.groups.entering(id)) else { return };
+        match presence.is_in {
+            _ if !presence.is_genuine() => {}
+            true => self.handle_own_return(group, presence.at),
+            false => self.handle_own_departure(node, (group, id), presence),
+        }
+    }
+
+    /// Notes the absence before a return of this date, unless this computer knows of that return.
+    fn handle_own_return(&mut self, group: GroupName, at: u64) {
+        let core = &mut self.core;
+        let is_known = core.absence_end(group).is_some() && self.devices.choices.is_as_late(group, at);
+        if !is_known && at <= core.time_of_day().saturating_add(RETURN_AHEAD_MAX) {
+            core.prolong_absence(group, at);
+        }
+    }
+
+    /// Leaves a group that the user has left on another computer, or tells a member that the user has joined it since.
+    fn handle_own_departure(
+        &mut self,
+        node: Option<Incarnation>,
+        (group, id): (GroupName, GroupId),
+        presence: &Presence,
+    ) {
+        let core = &self.core;
         if presence.group == id || self.facts.has_had_id(core, group, presence.group) {
             self.merge_choice(DatedChoice { at: presence.at, choice: Choice::Group(group, None) });
         }
@@ -136,7 +157,15 @@ impl Session {
         if is_leaving {
             return;
         }
-        let at = choices.date_of(group).max(presence.at.saturating_add(1));
+        // She has returned before, or on another computer, or does so now.
+        let returned_at = match core.returns_to(group) {
+            true => Some(choices.date_of(group)),
+            false => choices.joined_elsewhere_at(group),
+        };
+        if core.absence_end(group) <= Some(presence.at) {
+            core.prolong_absence(group, returned_at.map_or(LASTING, |at| at.min(core.time_of_day())));
+        }
+        let at = returned_at.unwrap_or(core.time_of_day()).max(presence.at.saturating_add(1));
         let back = Presence::signed(core.letters.user(), id, at, true);
         let members =
             core.view(group).into_iter().flat_map(|view| view.members).map(|member| member.id.incarnation);

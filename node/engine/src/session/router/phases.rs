@@ -18,11 +18,18 @@ impl Session {
 
     /// Takes the next step that waits for a time, or for other work to end. Returns false if there is none.
     pub(super) fn advance(&mut self) -> bool {
+        if let Some(message) = self.facts.poll_gate(&mut self.core) {
+            self.deliver(message);
+            return true;
+        }
+        if self.core.advance_turns() {
+            return true;
+        }
         if matches!(self.core.phase, SessionPhase::Finishing { .. }) && self.end_questions() {
             return true;
         }
-        // A script's last line may send a large file, and no one is there to wait before it quits.
-        if self.core.config.input_can_wait && self.files.is_copying() {
+        // A script's last line may send a large file, or wait for the user's place. No one is there to wait before it quits.
+        if self.core.config.input_can_wait && (self.files.is_copying() || self.core.turns.has_claims()) {
             self.core.phase.postpone_finish(self.core.now);
         }
         match self.core.phase {
@@ -89,6 +96,9 @@ impl Session {
 
     /// Starts to leave all groups. Every unanswered line gets its answer.
     pub(crate) fn leave_all(&mut self, end: Instant) {
+        if self.core.give_up_turns() {
+            self.retry_lines();
+        }
         self.waiting.save(&mut self.core, self.private.unlocated());
         self.receipts.look(&mut self.core, &self.keeper);
         self.receipts.warn_of_unshared(&mut self.core);

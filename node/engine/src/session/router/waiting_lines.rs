@@ -59,7 +59,8 @@ impl WaitingLines {
             let is_named = core.returns_to(group) || core.public_name(group) == group;
             let Some(state) = core.groups.get(group).filter(|_| is_meant && is_named) else { continue };
             // A pipe that waits for room in the window would write each of its lines twice.
-            if !state.is_member() || !core.config.input_can_wait || self.saved.has(group, payload) {
+            let awaits_window = state.is_member() && !core.turns.delays(group);
+            if !awaits_window || !core.config.input_can_wait || self.saved.has(group, payload) {
                 let key = core.secrets.key(group);
                 unsent.push(UnsentLine {
                     chat: Chat::Group(group),
@@ -86,14 +87,20 @@ impl WaitingLines {
         }
     }
 
-    /// Whether a line waits for room, rather than for a join or the history.
+    /// Whether a line waits for room, rather than for a join, the user's place or the history.
     pub(super) fn awaits_room(&self, core: &Core) -> bool {
         let waits_for_room = |line: &WaitingLine| match line {
-            WaitingLine::Task(task) => core.groups.is_member(task.group),
+            WaitingLine::Task(task) => core.groups.is_member(task.group) && !line.awaits_place(core),
             WaitingLine::Private { .. } => true,
             WaitingLine::Again(_) => false,
         };
-        self.lines.iter().any(waits_for_room)
+        self.lines.len() == WAITING_MAX && self.lines.iter().any(|line| line.awaits_place(core))
+            || self.lines.iter().any(waits_for_room)
+    }
+
+    /// Whether piped input must wait. Lines that wait for the user's place let others pass, as long as there is room.
+    pub(crate) fn holds_up_input(&self, core: &Core) -> bool {
+        self.lines.len() == WAITING_MAX || self.lines.iter().any(|line| !line.awaits_place(core))
     }
 
     /// Whether a message for this conversation waits.
@@ -265,6 +272,10 @@ impl WaitingLine {
             }
             _ => None,
         }
+    }
+
+    fn awaits_place(&self, core: &Core) -> bool {
+        self.group_message().is_some_and(|(group, _)| core.turns.delays(group))
     }
 
     /// Whether the line leaves this group, or gives its name another key.

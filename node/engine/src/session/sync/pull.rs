@@ -328,7 +328,12 @@ impl Pull {
     }
 
     fn compare(&mut self, core: &mut Core, number: u32, step: Step, rest: Option<Span>, theirs: Theirs) {
-        core.journal.request(StoreTask::Compare(Box::new(Comparison { number, chat: self.chat, theirs })));
+        let wanted_from = match self.chat {
+            Chat::Group(group) if self.key != core.me => core.absence_end(group).unwrap_or(0),
+            Chat::Group(_) | Chat::User(_) => 0,
+        };
+        let comparison = Comparison { number, chat: self.chat, wanted_from, theirs };
+        core.journal.request(StoreTask::Compare(Box::new(comparison)));
         self.stage = Stage::Comparing { number, step, rest };
     }
 

@@ -28,6 +28,14 @@ pub(super) fn second(world: &mut SessionWorld, first: usize) -> usize {
     node
 }
 
+/// Lets a program read a node. If that has started first, its user's other computers write by sync.
+pub(super) fn keep_place(world: &mut SessionWorld, node: usize) {
+    let session = &mut world.nodes[node].session;
+    session.core.config.is_read_by_program = true;
+    session.devices.tell_anew(&mut session.core);
+    world.pass(SECOND);
+}
+
 pub(super) fn unread(world: &mut SessionWorld, node: usize) -> usize {
     let me = Me::new(Some(world.nodes[node].session.core.config.name), &Default::default());
     let query = RowQuery { positions: Vec::new(), counted: None, me, hidden: Vec::new() };
@@ -36,7 +44,7 @@ pub(super) fn unread(world: &mut SessionWorld, node: usize) -> usize {
     rows.unread.values().map(Vec::len).sum()
 }
 
-fn members(world: &SessionWorld, node: usize) -> usize {
+pub(super) fn members(world: &SessionWorld, node: usize) -> usize {
     world.nodes[node].session.endpoint().view(world::group("camp")).unwrap().members.len()
 }
 
@@ -62,6 +70,7 @@ fn a_group_rests_beside_a_second_computer_which_still_takes_over() {
         stop(&mut world, node);
         come_back(&mut world, node, None)
     });
+    keep_place(&mut world, ann);
     let laptop = second(&mut world, ann);
     world.pass(60 * SECOND);
     let sent = |world: &SessionWorld| {
@@ -91,6 +100,7 @@ fn a_group_rests_beside_a_second_computer_which_still_takes_over() {
 #[test]
 fn a_computer_that_has_given_the_other_up_unnoticed_passes_its_messages_on_again() {
     let mut world = camp();
+    keep_place(&mut world, ANN);
     let laptop = second(&mut world, ANN);
     // That is what remains when only one of two resting nodes has noticed an outage.
     let session = &mut world.nodes[ANN].session;
@@ -166,6 +176,7 @@ fn a_new_computer_gets_the_whole_person() {
 #[test]
 fn both_computers_talk_at_once_and_the_second_takes_over() {
     let (mut world, files) = (camp(), ScratchDir::new());
+    keep_place(&mut world, ANN);
     let laptop = second(&mut world, ANN);
     assert!(has_notice(&world, laptop, "following") && away(&mut world, laptop).is_empty());
     let SessionEvent::Members { members: here, .. } = world.answer(laptop, "!lm") else { panic!() };
@@ -197,8 +208,9 @@ fn both_computers_talk_at_once_and_the_second_takes_over() {
     assert_eq!(members(&world, laptop), 3);
     assert_eq!(world.nodes[laptop].texts().len(), 2, "nothing comes a second time");
     let desk = come_back(&mut world, ANN, None);
+    assert_eq!(members(&world, desk), 1);
     write(&mut world, desk, ["back"]);
-    assert_eq!((members(&world, desk), stored(&mut world, BOB, "#camp").pop()), (1, Some("back".into())));
+    assert_eq!((members(&world, desk), stored(&mut world, BOB, "#camp").pop()), (3, Some("back".into())));
 }
 
 #[test]
@@ -242,6 +254,30 @@ fn a_new_computer_posts_to_the_mailboxes_of_members_whom_it_has_never_met() {
     stop(&mut world, laptop);
     let bob = come_back(&mut world, bob, None);
     assert_eq!(world.nodes[bob].texts(), ["from the laptop"]);
+}
+
+#[test]
+fn the_computer_that_is_not_signed_in_writes_to_a_mailbox_and_gets_the_receipt() {
+    let mut world = camp();
+    world.start_tracker();
+    world.trackers = vec![world::tracker_address().into()];
+    for node in [ANN, BOB, CID] {
+        stop(&mut world, node);
+    }
+    let [desk, bob] = [ANN, BOB].map(|node| come_back(&mut world, node, None));
+    stop(&mut world, bob);
+    let laptop = second(&mut world, desk);
+    assert_eq!([desk, laptop].map(|node| world.nodes[node].session.core.is_signed_in()), [false, true]);
+
+    let SessionEvent::PrivateSent { id, .. } = world.answer(desk, "!p bob from the desk") else { panic!() };
+    world.wait(desk, is_stored);
+    // Only the mailbox can bring the message, and its receipt.
+    world.blocked = [desk, laptop].map(|node| (node, world.nodes.len())).into();
+    let bob = world.restart(bob);
+    world.wait(bob, |event| matches!(event, in_private!()));
+    let sent_at = world.now;
+    world.wait(desk, |event| matches!(event, SessionEvent::Receipt { id: its, .. } if *its == id));
+    assert!(world.now.since(sent_at) < SECOND);
 }
 
 #[test]
@@ -339,7 +375,7 @@ fn three_computers_stay_in_step() {
     let mut world = camp();
     let nodes = [BOB, ANN, second(&mut world, ANN), second(&mut world, ANN)];
     for node in nodes {
-        write(&mut world, node, [node.to_string()]);
+        run(&mut world, node, &node.to_string());
     }
     for node in nodes {
         assert_eq!(stored(&mut world, node, "#camp"), nodes.map(|node| node.to_string()));

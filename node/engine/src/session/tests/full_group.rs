@@ -178,3 +178,29 @@ fn screens_say_how_many_can_be_connected_and_who_waits() {
     assert!(outside.room.unwrap().starts_with("the group is full; you get in"));
     assert_eq!((inside.waits_for_room, outside.waits_for_room), (false, true));
 }
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn no_member_loses_his_place_to_a_second_computer_and_one_who_waits() {
+    let mut world = ten(SECRET_AMONG_PEERS);
+    let late = displaced(&mut world);
+    let laptop = second(&mut world, 3);
+    world.pass(30 * SECOND);
+    let seated = [0, 1, 2, 4, 5, 6, 7, 8, 10];
+    seated.iter().for_each(|node| world.nodes[*node].events.clear());
+
+    world.answer(laptop, "hello");
+    world.pass(30 * SECOND);
+    assert_eq!(stored(&mut world, 0, "#camp"), ["hello"]);
+    assert!(!world.nodes[0].events.iter().any(|event| matches!(event, SessionEvent::View { .. })));
+
+    stop(&mut world, 3);
+    world.pass(60 * SECOND);
+    for node in seated {
+        let is_parted =
+            |event: &SessionEvent| matches!(event, SessionEvent::View { view, .. } if view.members.len() < 9);
+        assert!(!world.nodes[node].events.iter().any(is_parted), "{node}");
+        assert_eq!(connected(&world, node), 10);
+    }
+    assert_eq!(connected(&world, late) + connected(&world, laptop), 11);
+}

@@ -9,7 +9,7 @@ use decury_test_support::{ScratchDir, is_same};
 
 use super::lasting_files::{Home, last_report, open, pair, rows, unsend};
 use super::new_key::set_clock;
-use super::people::{ANN, BOB, CID, camp, come_back, start, stop};
+use super::people::{ANN, BOB, CID, camp, come_back, enter, start, stop};
 use super::stories::{has_notice, offer, run, stored};
 use super::world::{SessionWorld, TestDisk, address};
 use super::{SECOND, timeline};
@@ -306,8 +306,21 @@ fn a_new_computer_names_the_group_that_its_user_has_left() {
         run(&mut world, ANN, line);
     }
     let laptop = pair(&mut world, ANN, &Home::new(0));
-    let lacking_conversations = Some(vec!["trip".to_owned()]);
-    assert_eq!(copied(&world, laptop), [Copied { lacking_files: 0, lacking_conversations }]);
+    let left_behind = Some(vec!["trip".to_owned()]);
+    assert_eq!(copied(&world, laptop), [Copied { lacking_files: 0, left_behind }]);
+}
+
+#[test]
+fn a_new_computer_names_the_visitors_and_the_opened_files_that_stay_behind() {
+    let (mut world, files) = (camp(), ScratchDir::new());
+    let _home = Home::of(&mut world, ANN, 1 << 20);
+    enter(&mut world, "oma", ANN, Some(ANN));
+    enter(&mut world, "pia", BOB, Some(BOB));
+    offer(&mut world, BOB, &files.write("photo.jpg", 4_000));
+    assert_eq!(open(&mut world, ANN, 1).state, FileState::Complete);
+    let laptop = pair(&mut world, ANN, &Home::new(0));
+    let left_behind = Some(["the files that you have opened", "your visitor oma"].map(String::from).into());
+    assert_eq!(copied(&world, laptop), [Copied { lacking_files: 0, left_behind }]);
 }
 
 #[test]
@@ -316,10 +329,7 @@ fn a_new_computer_says_that_it_has_everything_also_if_that_is_nothing() {
     run(&mut world, ANN, "!e camp");
     run(&mut world, ANN, "!erase #camp");
     let laptop = pair(&mut world, ANN, &Home::new(0));
-    assert_eq!(
-        copied(&world, laptop),
-        [Copied { lacking_files: 0, lacking_conversations: Some(Vec::new()) }]
-    );
+    assert_eq!(copied(&world, laptop), [Copied { lacking_files: 0, left_behind: Some(Vec::new()) }]);
 }
 
 #[test]

@@ -181,7 +181,7 @@ fn a_new_computer_copies_all_of_its_users_files_beyond_its_cache_and_says_so() {
     let new = Home::new(1_000);
     let laptop = pair(&mut world, ANN, &new);
     assert_eq!(new.kept(), [5_000, 6_000, 7_000]);
-    let all = DeviceNotice::FilesCopied(Copied { lacking_files: 0, lacking_conversations: Some(Vec::new()) });
+    let all = DeviceNotice::FilesCopied(Copied { lacking_files: 0, left_behind: Some(Vec::new()) });
     let is_told = |event: &&SessionEvent| matches!(event, SessionEvent::Notice { notice: Notice::Device(notice), .. } if *notice == all);
     assert_eq!(world.nodes[laptop].events.iter().filter(is_told).count(), 1);
     assert!(!world.nodes[laptop].restored().awaits_own_files);

@@ -46,6 +46,9 @@ fn a_removed_visitor_has_not_left() {
 fn a_member_who_was_away_sees_a_removal_above_the_later_messages() {
     let mut world = camp();
     stop(&mut world, CID);
+    // The stores of this world date their lines by its clock, which begins at zero.
+    let now = world.now;
+    world.nodes[ANN].session.set_epoch(now, 0);
     for line in ["before", "!remove bob", "after", "later still"] {
         run(&mut world, ANN, line);
     }

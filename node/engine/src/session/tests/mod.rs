@@ -1,5 +1,6 @@
 #![allow(clippy::disallowed_methods, reason = "tests predict handles")]
 
+mod absences;
 mod account;
 mod albums;
 mod closed_tracker;
@@ -35,6 +36,7 @@ mod obstacles;
 mod peers;
 mod people;
 mod private;
+mod program;
 mod programs;
 mod reachability;
 mod recalling;
@@ -56,6 +58,7 @@ mod sync_limits;
 mod timeline;
 mod tracker_trouble;
 mod true_screens;
+mod turns;
 mod two_of_a_name;
 mod who_is_who;
 mod world;
@@ -95,12 +98,12 @@ fn is_stored(event: &SessionEvent) -> bool {
     matches!(event, SessionEvent::Stored { .. })
 }
 
-/// Whether an event is a notice of this kind.
 /// Whether screens ask who a second key under a known name is.
 fn is_question_about_key(event: &SessionEvent) -> bool {
     matches!(event, SessionEvent::Notice { notice: decury_model::Notice::KeyChanged { .. }, .. })
 }
 
+/// Whether an event is a notice of this kind.
 fn is_notice(event: &SessionEvent, kind: &str) -> bool {
     matches!(event, SessionEvent::Notice { notice, .. } if notice.kind() == kind)
 }

@@ -143,9 +143,7 @@ fn a_private_deletion_during_a_block_takes_effect_after_it() {
 #[test]
 fn a_newcomer_learns_the_times_of_writing_although_the_oldest_member_is_a_library_program() {
     let mut world = camp();
-    world.is_messenger = false;
-    enter(&mut world, "bot", ANN, None);
-    world.is_messenger = true;
+    world.add_bot(ANN);
     for node in [ANN, BOB, CID] {
         stop(&mut world, node);
     }
@@ -163,12 +161,11 @@ fn a_newcomer_learns_the_times_of_writing_although_the_oldest_member_is_a_librar
 #[test]
 fn whoever_catches_up_from_a_library_program_learns_when_its_lines_and_those_of_others_were_written() {
     let mut world = camp();
-    world.is_messenger = false;
-    let bot = enter(&mut world, "bot", ANN, None);
-    world.is_messenger = true;
+    world.add_bot(ANN);
     stop(&mut world, BOB);
     stop(&mut world, CID);
-    write(&mut world, bot, ["smoke", "in the kitchen"]);
+    world.write_as_bot("smoke");
+    world.write_as_bot("in the kitchen");
     write(&mut world, ANN, ["coming"]);
     world.pass(SECOND);
     let listed = |world: &super::world::SessionWorld, node: usize| {

@@ -42,8 +42,8 @@ pub(super) fn stop(world: &mut SessionWorld, node: usize) {
 }
 
 pub(super) fn come_back(world: &mut SessionWorld, former: usize, host: Option<usize>) -> usize {
-    world.peers =
-        (0..world.nodes.len()).filter(|node| !world.nodes[*node].asleep).map(world::address).collect();
+    let awake = (0..world.nodes.len()).filter(|node| !world.nodes[*node].asleep);
+    world.peers = awake.chain(world.programs.keys().copied()).map(world::address).collect();
     let node = world.restart(former);
     set_host(world, node, host);
     world.pass(10 * SECOND);

@@ -135,6 +135,9 @@ fn arrival(world: &SessionWorld, node: usize, text: &str) -> Arrival {
 
 /// Lets Ann's line reach Bob. Returns her computer, his, and the message.
 fn deliver(world: &mut SessionWorld, route: Route, line: &str) -> (usize, usize, MessageId) {
+    if route == Route::AuthorsOtherComputer {
+        super::devices::keep_place(world, ANN);
+    }
     let author = if route == Route::AuthorsOtherComputer { second(world, ANN) } else { ANN };
     let mut reader = if route == Route::ReadersOtherComputer { second(world, BOB) } else { BOB };
     listen(world, reader);

@@ -9,6 +9,7 @@ use decury_model::timeline::Delivery;
 use super::devices::second;
 use super::invitation::{accept, invite};
 use super::people::{ANN, BOB, CID, camp, come_back, enter, key, noticed, stop};
+use super::program::BOT;
 use super::secret::create;
 use super::stories::{away, has_notice, run, typed};
 use super::who_is_who::{accept_key, last_words, press, standing};
@@ -72,15 +73,12 @@ fn a_laptop_that_no_member_can_connect_with_the_desktop_is_told_so() {
     let laptop = second(&mut world, ANN);
     stop(&mut world, laptop);
     stop(&mut world, ANN);
-    world.peers = vec![address(BOB)];
     // It does not serve another computer.
-    world.is_messenger = false;
-    let desktop = world.restart(ANN);
-    world.is_messenger = true;
-    world.pass(10 * SECOND);
-    let laptop = travel(&mut world, laptop, &[desktop]);
+    world.add_program("ann", &world.nodes[ANN].restored().user, BOB);
+    world.blocked.insert((world.nodes.len(), BOT));
+    let laptop = travel(&mut world, laptop, &[]);
     assert!(standing(&mut world, laptop).contains(&"place_taken"), "{:?}", world.nodes[laptop].events);
-    stop(&mut world, desktop);
+    world.leave_as_bot();
     world.pass(20 * SECOND);
     assert!(!standing(&mut world, laptop).contains(&"place_taken"));
 }
@@ -95,12 +93,9 @@ fn a_laptop_is_told_so_also_if_it_reaches_only_a_member_whom_it_does_not_know() 
     for node in [BOB, CID, ANN] {
         stop(&mut world, node);
     }
-    world.peers = vec![address(dee)];
-    world.is_messenger = false;
-    let desktop = world.restart(ANN);
-    world.is_messenger = true;
-    world.pass(10 * SECOND);
-    let laptop = travel(&mut world, laptop, &[desktop]);
+    world.add_program("ann", &world.nodes[ANN].restored().user, dee);
+    world.blocked.insert((world.nodes.len(), BOT));
+    let laptop = travel(&mut world, laptop, &[]);
     assert!(standing(&mut world, laptop).contains(&"place_taken"), "{:?}", world.nodes[laptop].events);
 }
 

@@ -280,8 +280,7 @@ fn mailboxes_count_as_stored_and_typed_words_are_no_system_line() {
     world.answer(ANN, "!p bob psst");
     world.wait(ANN, is_stored);
     let scene = open(&mut world, ANN, "#lobby");
-    let expected =
-        ["bob also gets these messages while away", "bob left", "ann: (also gets these messages while away)"];
+    let expected = ["bob also gets these messages while away", "ann: (also gets these messages while away)"];
     assert_eq!(last_words(&scene), expected);
     assert_eq!([marks(&scene), marks(&open(&mut world, ANN, "@bob"))], [[Delivery::Stored]; 2]);
     come_back(&mut world, BOB, None);

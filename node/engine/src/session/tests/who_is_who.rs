@@ -227,10 +227,7 @@ fn namesakes_share_a_group_and_each_has_his_own_messages_and_receipts() {
 fn where_a_library_program_keeps_namesakes_apart_all_who_can_act_are_told() {
     let mut world = camp();
     let invitation = invite(&mut world, ANN);
-    world.is_messenger = false;
-    let bot = start(&mut world, "bot", None);
-    world.is_messenger = true;
-    accept(&mut world, bot, &invitation);
+    world.add_bot(ANN);
     let other = start(&mut world, "bob", None);
     let SessionEvent::Error { code: ErrorCode::NameTaken, text, .. } = accept(&mut world, other, &invitation)
     else {

@@ -10,7 +10,7 @@ use decury::base::id::{GroupName, Incarnation};
 use decury::base::time::Instant;
 use decury::endpoint::Protection;
 use decury::identity::{NodeKeys, UserSecret};
-use decury::machine::{Machine as _, Wakeup};
+use decury::machine::{Machine as _, Transmit, Wakeup};
 use decury_model::Origin;
 use decury_model::in_group;
 use decury_model::{Command, HostName, JournalRecord, Restored, SessionEvent, StoreReply, StoreTask};
@@ -23,12 +23,15 @@ use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine as _}
 
 use super::answered;
 use super::lines::{self, Line};
+use super::program::Program;
 use crate::rig::{NodeDisk, Rig};
 use crate::session::{FileFolders, SessionConfig, TrackerChoice};
 
 pub(super) struct SessionWorld {
     pub(super) now: Instant,
     pub(super) nodes: Vec<SessionNode>,
+    /// The programs of the library, by numbers that no node has.
+    pub(super) programs: BTreeMap<usize, Program>,
     pub(super) tracker: Option<Server>,
     /// The node's end of each of the tracker's connections.
     streams: BTreeMap<StreamId, (usize, StreamId)>,
@@ -58,8 +61,6 @@ pub(super) struct SessionWorld {
     pub(super) barred: BTreeSet<usize>,
     /// Whether new nodes encrypt what they send. They then cannot use this tracker.
     pub(super) is_sealed: bool,
-    /// Whether new nodes are messengers. Otherwise the others take them for programs of the library.
-    pub(super) is_messenger: bool,
     /// The open group that new nodes get as `--join`. They do not return to it by themselves.
     pub(super) join_argument: Option<GroupName>,
     /// Whether new sessions let silent peers rest, as those of `decury` do.
@@ -140,6 +141,7 @@ impl SessionWorld {
         SessionWorld {
             now: Instant::from_micros(1),
             nodes: Vec::new(),
+            programs: BTreeMap::new(),
             tracker: None,
             streams: BTreeMap::new(),
             accepted: 1,
@@ -159,7 +161,6 @@ impl SessionWorld {
             largest: usize::MAX,
             barred: BTreeSet::new(),
             is_sealed: false,
-            is_messenger: true,
             join_argument: None,
             rests: !decury_test_support::wants_heartbeats(),
             has_accounts: false,
@@ -247,7 +248,6 @@ impl SessionWorld {
             seed: node as u64,
             faults: faults.iter().map(|fault| fault.parse().unwrap()).collect(),
             epoch: EPOCH,
-            is_messenger: self.is_messenger,
             input_can_wait,
             ..SessionConfig::new(name.parse().unwrap(), Protection::Plain(Incarnation(node as u64 + 1)))
         }
@@ -396,7 +396,8 @@ impl SessionWorld {
         let awake = self.nodes.iter().filter(|node| !node.asleep);
         let nodes = awake.filter_map(|node| node.wakes_at);
         let tracker = self.tracker.as_ref().and_then(|tracker| tracker.poll_stream_timeout());
-        let next = nodes.chain(arrival).chain(tracker.map(|wakeup| wakeup.at)).min();
+        let programs = self.programs.values().filter_map(|it| Some(it.endpoint.poll_timeout()?.at));
+        let next = nodes.chain(programs).chain(arrival).chain(tracker.map(|wakeup| wakeup.at)).min();
         let Some(next) = next.filter(|next| *next <= end) else {
             self.now = end;
             return false;
@@ -404,9 +405,14 @@ impl SessionWorld {
         self.now = self.now.max(next);
         let now = self.now;
         while let Some((_, to, from, mut bytes)) = self.datagrams.pop_front_if(|datagram| datagram.0 <= now) {
-            if !self.nodes[to].asleep {
+            if let Some(program) = self.programs.get_mut(&to) {
+                program.endpoint.handle_datagram(now, from, &mut bytes);
+            } else if self.nodes.get(to).is_some_and(|node| !node.asleep) {
                 self.nodes[to].session.handle_datagram(now, from, &mut bytes);
             }
+        }
+        for program in self.programs.values_mut() {
+            program.endpoint.handle_timeout(now);
         }
         let is_due = |node: &SessionNode| node.is_touched || node.wakes_at.is_some_and(|at| at <= now);
         for node in self.nodes.iter_mut().filter(|node| !node.asleep && is_due(node)) {
@@ -430,6 +436,11 @@ impl SessionWorld {
     fn settle(&mut self) {
         let unread = std::mem::take(&mut self.unread);
         unread.into_iter().for_each(|action| self.carry_from_tracker(action));
+        for number in Vec::from_iter(self.programs.keys().copied()) {
+            while let Some(transmit) = self.programs.get_mut(&number).and_then(|it| it.turn(self.now)) {
+                self.carry(number, &transmit);
+            }
+        }
         let mut busy = true;
         while busy {
             busy = false;
@@ -450,28 +461,30 @@ impl SessionWorld {
         }
     }
 
+    /// Puts datagrams on the network.
+    fn carry(&mut self, from: usize, transmit: &Transmit) {
+        let is_there =
+            |&to: &usize| address(to) == transmit.to && !self.blocked.contains(&(from.min(to), from.max(to)));
+        let Some(to) = (0..self.nodes.len()).chain(self.programs.keys().copied()).find(is_there) else {
+            return;
+        };
+        for bytes in transmit.datagrams().filter(|bytes| bytes.len() <= self.largest) {
+            let Some(passed_at) = lines::pass(&mut self.lines, self.now, (from, to), bytes.len()) else {
+                continue;
+            };
+            let at = passed_at + self.delay;
+            let place = self.datagrams.partition_point(|datagram| datagram.0 <= at);
+            self.datagrams.insert(place, (at, to, address(from), bytes.to_vec()));
+        }
+    }
+
     fn drain(&mut self, node: usize) -> bool {
         let now = self.now;
         let mut busy = false;
         while let Some(transmit) = self.nodes[node].session.poll_transmit(now) {
             busy = true;
             self.sent += 1;
-            let is_there = |&to: &usize| {
-                address(to) == transmit.to && !self.blocked.contains(&(node.min(to), node.max(to)))
-            };
-            let to = (0..self.nodes.len()).find(is_there);
-            for bytes in to.into_iter().flat_map(|_| transmit.datagrams()) {
-                if bytes.len() > self.largest {
-                    continue;
-                }
-                let to = to.unwrap_or_default();
-                let Some(passed_at) = lines::pass(&mut self.lines, now, (node, to), bytes.len()) else {
-                    continue;
-                };
-                let at = passed_at + self.delay;
-                let place = self.datagrams.partition_point(|datagram| datagram.0 <= at);
-                self.datagrams.insert(place, (at, to, address(node), bytes.to_vec()));
-            }
+            self.carry(node, &transmit);
         }
         // Discards announcements for the local network, since no node receives them.
         while self.nodes[node].session.poll_announcement(now).is_some() {

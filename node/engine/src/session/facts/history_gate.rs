@@ -1,0 +1,100 @@
+//! Lets a secret group's earlier messages wait for the members' facts.
+//!
+//! Eve's desktop may have slept through her departure and her return. When it wakes, it catches up at once, and would show what was
+//! written about her. Only the members can tell it, and they send her signed return just before their facts. So the first message
+//! that catching up brings waits for those, and the group's other events wait behind it. That usually takes a round trip.
+
+use std::collections::BTreeSet;
+
+use decury::base::id::GroupName;
+use decury::base::time::Instant;
+use decury::endpoint::Message;
+use decury::identity::UserKey;
+use decury_model::groups::roster::ROSTER_ENTRIES;
+
+use super::{Facts, KnownGroup};
+use crate::session::context::Core;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct HistoryGate {
+    /// The users whose facts have come since they were last out of the view.
+    heard: BTreeSet<UserKey>,
+    /// The message that waits, and until when.
+    held: Option<(Box<Message>, Instant)>,
+}
+
+impl HistoryGate {
+    pub(super) fn note_heard(&mut self, user: UserKey) {
+        // Anyone can name a group's id.
+        if self.heard.len() < ROSTER_ENTRIES {
+            self.heard.insert(user);
+        }
+    }
+
+    /// Forgets the users who are out of the view. The endpoint may be some views ahead of its events, and so may the facts.
+    pub(super) fn handle_view(&mut self, core: &Core, group: GroupName) {
+        let members = core.endpoint.view(group).map(|latest| latest.members).unwrap_or_default();
+        self.heard.retain(|key| members.iter().any(|member| member.key == Some(*key)));
+    }
+
+    pub(super) fn deadline(&self) -> Option<Instant> {
+        self.held.as_ref().map(|(_, until)| *until)
+    }
+
+    /// Returns the members who have yet to send their facts. A program of the library sends none.
+    fn unheard(&self, core: &Core, group: GroupName) -> Vec<UserKey> {
+        let members = core.endpoint.view(group).into_iter().flat_map(|view| view.members);
+        let messengers = members.filter(|member| !core.is_library_program(member.id.incarnation));
+        let keys = messengers.filter_map(|member| member.key);
+        keys.filter(|key| *key != core.me && !self.heard.contains(key)).collect()
+    }
+}
+
+impl KnownGroup {
+    fn must_hold_history(&self, core: &Core, group: GroupName) -> bool {
+        let has_one_computer = core.config.is_guest || core.config.host.is_some();
+        let expects_facts = self.has_content() || core.rosters.awaits_first(group);
+        core.secrets.contains(group)
+            && !has_one_computer
+            && expects_facts
+            && !self.gate.unheard(core, group).is_empty()
+    }
+}
+
+impl Facts {
+    /// Returns a message from the endpoint, unless it must wait.
+    #[must_use]
+    pub(crate) fn pass_gate(&mut self, core: &mut Core, message: Message) -> Option<Message> {
+        let group = message.group;
+        match self.groups.get_mut(&group) {
+            Some(known) if message.caught_up && known.must_hold_history(core, group) => {
+                debug_assert!(known.gate.held.is_none(), "the endpoint keeps the later events");
+                known.gate.held = Some((Box::new(message), core.now + core.endpoint.suspect_after()));
+                core.endpoint.hold_events(group, true);
+                None
+            }
+            _ => Some(message),
+        }
+    }
+
+    /// Returns a message that has waited long enough, and lets its group go on.
+    pub(crate) fn poll_gate(&mut self, core: &mut Core) -> Option<Message> {
+        for (&group, KnownGroup { gate, .. }) in &mut self.groups {
+            let Some(until) = gate.deadline() else { continue };
+            let unheard = gate.unheard(core, group);
+            if unheard.is_empty() || until <= core.now {
+                gate.heard.extend(unheard);
+                core.endpoint.hold_events(group, false);
+                return gate.held.take().map(|(message, _)| *message);
+            }
+        }
+        None
+    }
+
+    /// Notes that this computer has slept. Its views are stale, and their members may know more by now.
+    pub(crate) fn handle_sleep(&mut self) {
+        for known in self.groups.values_mut() {
+            known.gate.heard.clear();
+        }
+    }
+}

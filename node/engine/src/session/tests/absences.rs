@@ -1,0 +1,105 @@
+//! Cid leaves a secret group and returns. None of his computers gets what Ann has written about him meanwhile.
+
+use super::devices::second;
+use super::invitation::{accept, invite};
+use super::people::{ANN, BOB, CID, camp, come_back, stop};
+use super::stories::{run, stored};
+use super::world::{EPOCH, SessionWorld, address};
+use super::*;
+
+/// Lets Cid leave, and return while only Bob is on, who has missed what Ann has written. Returns Bob. Ann stays off.
+fn leave_and_return(world: &mut SessionWorld) -> usize {
+    run(world, ANN, "before");
+    run(world, CID, "!e camp");
+    stop(world, BOB);
+    run(world, ANN, "about Cid");
+    stop(world, ANN);
+    let bob = come_back(world, BOB, None);
+    let invitation = invite(world, bob);
+    accept(world, CID, &invitation);
+    world.pass(10 * SECOND);
+    run(world, bob, "welcome back");
+    bob
+}
+
+fn assert_unaware(world: &mut SessionWorld, node: usize) {
+    assert_eq!(stored(world, node, "#camp"), ["before", "welcome back"]);
+    assert!(!format!("{:?}", world.nodes[node].events).contains("about Cid"));
+}
+
+#[test]
+fn what_the_inviter_has_lacked_does_not_come_later() {
+    let mut world = camp();
+    let bob = leave_and_return(&mut world);
+    come_back(&mut world, ANN, None);
+    assert_eq!(stored(&mut world, bob, "#camp"), ["before", "about Cid", "welcome back"]);
+    assert_unaware(&mut world, CID);
+}
+
+#[test]
+fn a_computer_that_ran_meanwhile_and_a_new_one_learn_of_the_absence() {
+    for is_new in [false, true] {
+        let mut world = camp();
+        let old = (!is_new).then(|| second(&mut world, CID));
+        leave_and_return(&mut world);
+        let laptop = old.unwrap_or_else(|| second(&mut world, CID));
+        assert_eq!(world.nodes[laptop].restored().absences, world.nodes[CID].restored().absences, "{is_new}");
+        stop(&mut world, CID);
+        come_back(&mut world, ANN, None);
+        world.pass(30 * SECOND);
+        assert_unaware(&mut world, laptop);
+    }
+}
+
+#[test]
+fn a_computer_that_has_slept_through_it_all_learns_of_it_from_the_members() {
+    for is_restarted in [true, false] {
+        let mut world = camp();
+        let mut desktop = second(&mut world, CID);
+        match is_restarted {
+            true => stop(&mut world, desktop),
+            false => world.nodes[desktop].asleep = true,
+        }
+        leave_and_return(&mut world);
+        stop(&mut world, CID);
+        let ann = come_back(&mut world, ANN, None);
+        if is_restarted {
+            desktop = come_back(&mut world, desktop, None);
+        } else {
+            world.nodes[desktop].asleep = false;
+            world.pass(SECOND);
+            world.answer(desktop, &format!("!peer {}", address(ann)));
+        }
+        world.pass(90 * SECOND);
+        assert_eq!(stored(&mut world, desktop, "#camp"), ["welcome back"], "{is_restarted}");
+
+        come_back(&mut world, CID, None);
+        assert_unaware(&mut world, desktop);
+    }
+}
+
+#[test]
+fn a_return_on_a_computer_that_has_never_been_in_the_group_brings_nothing_either() {
+    let mut world = camp();
+    run(&mut world, CID, "!e camp");
+    run(&mut world, ANN, "about Cid");
+    stop(&mut world, CID);
+    let (invitation, laptop) = (invite(&mut world, ANN), world.add_computer(CID));
+    world.pass(SECOND);
+    accept(&mut world, laptop, &invitation);
+    world.pass(10 * SECOND);
+    run(&mut world, ANN, "welcome back");
+    assert_eq!(stored(&mut world, laptop, "#camp"), ["welcome back"]);
+}
+
+#[test]
+fn a_clock_that_is_ahead_hides_nothing_after_the_return() {
+    let mut world = camp();
+    let now = world.now;
+    world.nodes[CID].session.set_epoch(now, EPOCH + 1_800_000_000);
+    let bob = leave_and_return(&mut world);
+    stop(&mut world, CID);
+    run(&mut world, bob, "while he sleeps");
+    let cid = come_back(&mut world, CID, None);
+    assert_eq!(stored(&mut world, cid, "#camp"), ["before", "welcome back", "while he sleeps"]);
+}
