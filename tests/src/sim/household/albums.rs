@@ -34,7 +34,7 @@ impl HouseholdRun<'_> {
 
         // A user with two computers goes on with the other one.
         let mut computer = writer;
-        if let [_, laptop] = self.computers(writer)[..]
+        if let [_, .., laptop] = self.computers(writer)[..]
             && self.setup.always_on != Some(writer)
         {
             self.meet(&[writer, laptop])?;

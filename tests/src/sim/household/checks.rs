@@ -29,6 +29,13 @@ pub(super) fn one_view(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verd
 
 /// Checks that these hosts are in the group, and that one view has all their users.
 pub(super) fn together(setup: &Setup, diary: &Diary, hosts: &[HostId]) -> Verdict {
+    // Promised: "A program of the library passes on no new key of a group."
+    let is_behind = |program: &HostId| {
+        let key = diary.users[program.0].openings.get(&setup.group).map(|opening| opening.key);
+        let mut invitations = hosts.iter().filter_map(|host| diary.users[host.0].invitation.as_ref());
+        key.is_some_and(|key| invitations.all(|invitation| invitation.key != key))
+    };
+    let hosts = Vec::from_iter(hosts.iter().copied().filter(|host| !is_behind(host)));
     let people: BTreeSet<HostId> = hosts.iter().map(|host| setup.owner(*host)).collect();
     let views: Vec<_> = hosts.iter().filter_map(|host| diary.users[host.0].view.as_ref()).collect();
     let is_shared = |view| views.iter().filter(|other| *other == view).count() == people.len();
@@ -37,13 +44,7 @@ pub(super) fn together(setup: &Setup, diary: &Diary, hosts: &[HostId]) -> Verdic
 }
 
 pub(super) fn can_invite(diary: &Diary, host: HostId) -> Verdict {
-    require(!diary.users[host.0].invitation.is_empty(), "one view", || format!("{host} has no invitation"))
-}
-
-pub(super) fn has_removed(diary: &Diary, admin: HostId, user: HostId) -> Verdict {
-    require(diary.users[admin.0].removed.contains(&user), "removal", || {
-        format!("{admin} cannot remove {user}")
-    })
+    require(diary.users[host.0].invitation.is_some(), "one view", || format!("{host} has no invitation"))
 }
 
 pub(super) fn has_notice(diary: &Diary, host: HostId, kind: &'static str, promise: &'static str) -> Verdict {
@@ -118,8 +119,10 @@ pub(super) fn knows_key(diary: &Diary, host: HostId, of: HostId) -> Verdict {
 /// Checks that a newcomer has the last messages of the computer that has invited it, however that one has got them.
 pub(super) fn has_history(setup: &Setup, diary: &Diary, newcomer: HostId) -> Verdict {
     let user = &diary.users[newcomer.0];
-    let has =
-        |id: &&MessageId| user.disk.as_ref().is_some_and(|disk| disk.has(Chat::Group(setup.group), **id));
+    let has = |id: &&MessageId| match &user.disk {
+        Some(disk) => disk.has(Chat::Group(setup.group), **id),
+        None => user.got.contains(id),
+    };
     let (got, due) = (user.past.iter().filter(has).count(), user.recent);
     require(got >= due, "a newcomer's history", || format!("{newcomer} has {got} of {due} earlier messages"))
 }
@@ -173,6 +176,13 @@ pub(super) fn has_text(diary: &Diary, reader: HostId, serial: u64, promise: &'st
     })
 }
 
+/// Checks that these computers have delivered a text in their view, all at the same position.
+pub(super) fn is_live(diary: &Diary, hosts: &[HostId], serial: u64) -> Verdict {
+    let positions = Vec::from_iter(hosts.iter().map(|host| diary.live.get(&serial)?.get(host)));
+    let is_one = positions.iter().all(|position| position.is_some() && *position == positions[0]);
+    require(is_one, "one order", || format!("{hosts:?} have {} at {positions:?}", marker(serial)))
+}
+
 /// Checks that a reader has a text or one of its edits, unless its author has deleted it or its conversation.
 pub(super) fn has_amended_text(diary: &Diary, reader: HostId, serial: u64, promise: &'static str) -> Verdict {
     let mut versions = vec![serial];
@@ -204,6 +214,14 @@ fn times(disk: &NodeDisk, chat: Chat) -> BTreeMap<MessageId, u64> {
     disk.listed(chat).into_iter().map(|listed| (listed.id, listed.sort_time)).collect()
 }
 
+/// Returns the sort times of a computer's messages in the group, whether it runs or not.
+pub(super) fn times_at(setup: &Setup, diary: &Diary, host: HostId) -> BTreeMap<MessageId, u64> {
+    match &diary.users[host.0].disk {
+        Some(disk) => times(disk, Chat::Group(setup.group)),
+        None => diary.users[host.0].times.clone(),
+    }
+}
+
 /// Decides which messages sync owes to a member.
 struct Duty<'a> {
     setup: &'a Setup,
@@ -217,6 +235,11 @@ impl Duty<'_> {
     ///
     /// The diary decides that, whatever the nodes believe. A node's own cutoff can only add to this duty.
     fn covers(&self, giver: &Store<'_>, taker: &Store<'_>, id: MessageId, time: u64) -> bool {
+        let [giving, taking] = [giver, taker].map(|store| self.setup.owner(store.host));
+        // Promised: "her computers then take nothing from before her return from other members"
+        if giving != taking && self.diary.users[taking.0].before_return.contains(&id) {
+            return false;
+        }
         // Promised: "he gives her only what follows their first meeting, until he syncs with a member who saw her join."
         let is_later = self.meetings.get(&[giver.host, taker.host]).is_some_and(|meeting| {
             let is_written_later = self.diary.written.get(&id).is_some_and(|it| it.evening > meeting.evening);
@@ -235,7 +258,7 @@ impl Duty<'_> {
 /// messenger."
 pub(super) fn all(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
     let mut stores = Vec::new();
-    for &host in members.iter().filter(|host| Some(**host) != setup.library) {
+    for &host in members {
         let user = &diary.users[host.0];
         let Some(disk) = user.disk.as_ref().filter(|_| user.joined.is_some()) else { continue };
         let times = times(disk, Chat::Group(setup.group));
@@ -359,8 +382,7 @@ fn causality(duty: &Duty<'_>, stores: &[Store<'_>], store: &Store<'_>) -> Verdic
     let is_synced = |id, time| stores.iter().all(|other| duty.covers(other, store, id, time));
     let was_everywhere = |cause, effect| diary.all_had.get(effect).is_some_and(|had| had.contains(cause));
     let unsynced = setup.hosts().filter(|host| stores.iter().all(|store| store.host != *host));
-    let unsynced = unsynced.filter_map(|host| diary.users[host.0].disk.as_ref());
-    let unsynced: Vec<_> = unsynced.map(|disk| times(disk, Chat::Group(setup.group))).collect();
+    let unsynced: Vec<_> = unsynced.map(|host| times_at(setup, diary, host)).collect();
     for (cause, effect) in diary.causes.iter().filter(|(cause, effect)| was_everywhere(cause, effect)) {
         if let Some((&before, &after)) = store.times.get(cause).zip(store.times.get(effect)) {
             let is_unsynced = unsynced.iter().any(|times| {

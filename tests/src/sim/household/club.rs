@@ -56,7 +56,7 @@ impl HouseholdRun<'_> {
         Ok(())
     }
 
-    fn found_club(&mut self, friend: HostId) -> Result<Club, (&'static str, String)> {
+    fn found_club(&mut self, friend: HostId) -> Result<Club, super::Broken> {
         let toms = self.setup.toms();
         let people = [&toms[..], &[FOUNDER, friend]].concat();
         let founder = self.pick(&[toms[0], toms[0], FOUNDER]);

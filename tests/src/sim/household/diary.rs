@@ -8,14 +8,15 @@ use std::time::Duration;
 use decury::base::id::GroupName;
 use decury::base::id::{MessageId, UserName, ViewId};
 use decury::base::time::Instant;
+use decury::endpoint::{Message, Opening, ViewInfo};
 use decury::identity::UserKey;
 use decury_engine::rig::NodeDisk;
 use decury_engine::session::Session;
 use decury_model::messages::erasure::Erasure;
 use decury_model::records::journal_record::HistoryEntry;
 use decury_model::{
-    Accepted, Arrival, Change, Chat, FileState, KeyNotice, Lifetime, Names, Notice, Origin, PeopleNotice,
-    SessionEvent, Text,
+    Accepted, Arrival, Change, Chat, Copied, DeviceNotice, FileState, Invitation, KeyNotice, Lifetime, Names,
+    Notice, Origin, PeopleNotice, SessionEvent, Text, payload,
 };
 use decury_web::rig::DoorRig;
 
@@ -76,8 +77,16 @@ pub(super) struct User {
     pub(super) is_removed: bool,
     /// How much further the clock is ahead in a run that begins now.
     pub(super) ahead: Duration,
-    /// It is empty while the computer is not in the group.
-    pub(super) invitation: String,
+    /// The invitation that the computer gives while it is in the group.
+    pub(super) invitation: Option<Invitation>,
+    /// The groups that a program enters at each start.
+    pub(super) openings: BTreeMap<GroupName, Opening>,
+    /// The lowest sort times that a program has ever given to the group's messages.
+    pub(super) times: BTreeMap<MessageId, u64>,
+    /// The messages that were written before the user has last returned to the group.
+    pub(super) before_return: BTreeSet<MessageId>,
+    /// What this computer has said when it had copied the user's data.
+    pub(super) copied: Option<Copied>,
     /// The answer to the last `!invite`.
     pub(super) asked_invitation: String,
     /// The key that `!newkey` has made on this computer.
@@ -138,7 +147,7 @@ pub(super) struct User {
     /// The messages that have ever come by catching up, which floors do not limit, each with the number stored before.
     caught_up: BTreeMap<MessageId, usize>,
     /// The messages that have come since the last restored backup, and are not deleted.
-    got: BTreeSet<MessageId>,
+    pub(super) got: BTreeSet<MessageId>,
 }
 
 impl User {
@@ -244,6 +253,10 @@ pub(super) struct Diary {
     pub(super) afresh: Option<HostId>,
     /// The computer on which each text was typed.
     pub(super) writers: BTreeMap<u64, HostId>,
+    /// The computers that have delivered each text in its view, each with its position there.
+    pub(super) live: BTreeMap<u64, BTreeMap<HostId, Option<u64>>>,
+    /// The members who have places in a full view, and must keep them.
+    pub(super) seated: BTreeSet<HostId>,
     pub(super) visit: Option<Visit>,
     pub(super) reached: Reached,
     pub(super) ledger: Rc<RefCell<Ledger>>,
@@ -296,6 +309,11 @@ impl Diary {
         self.users[newcomer.0].recent = self.deletions.count_recent(setup, inviter, &past);
         self.users[newcomer.0].past = past;
         self.users[newcomer.0].joined = Some(self.evening);
+    }
+
+    pub(super) fn has_run(&self, host: HostId) -> bool {
+        let user = &self.users[host.0];
+        user.disk.is_some() || !user.openings.is_empty()
     }
 
     pub(super) fn steal(&mut self, host: HostId) {
@@ -414,9 +432,10 @@ impl Diary {
                 user.view = None;
             }
             SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => {
-                let owners = view.members.iter().filter_map(|member| self.owners.get(&member.key?));
-                user.view = Some((view.id, owners.copied().collect()));
-                user.placed = None;
+                return self.note_view(host, view);
+            }
+            SessionEvent::Notice { notice: Notice::Device(DeviceNotice::FilesCopied(copied)), .. } => {
+                user.copied = Some(copied.clone());
             }
             SessionEvent::Notice { notice: Notice::People(PeopleNotice::Removed(_, removed)), .. } => {
                 user.removed.extend(host_of(*removed).filter(|host| Some(*host) != self.afresh));
@@ -445,10 +464,7 @@ impl Diary {
             &SessionEvent::Amended { chat, id, change: Change::Unsend, .. } => {
                 _ = user.withdrawn.insert((chat, id))
             }
-            &SessionEvent::Sent { id, .. } => {
-                self.written.insert(id, Written { evening: self.evening, hidden_from: user.removed.clone() });
-                self.causes.extend(user.read.iter().rev().take(4).map(|cause| (*cause, id)));
-            }
+            &SessionEvent::Sent { id, .. } => self.note_sent(host, id),
             SessionEvent::File { file, .. } if file.state == FileState::Complete && file.by.is_none() => {
                 self.count("downloads");
                 let download = file.path.as_deref().zip(number_in(&file.offer.name));
@@ -469,6 +485,32 @@ impl Diary {
         Ok(())
     }
 
+    pub(super) fn note_view(&mut self, host: HostId, view: &ViewInfo) -> Verdict {
+        let owners = view.members.iter().filter_map(|member| self.owners.get(&member.key?));
+        let users = BTreeSet::from_iter(owners.copied());
+        let ousted = self.seated.difference(&users).next().copied().filter(|_| self.seated.contains(&host));
+        self.users[host.0].view = Some((view.id, users));
+        self.users[host.0].placed = None;
+        require(ousted.is_none(), "places stay", || format!("{host} is parted from {ousted:?}"))
+    }
+
+    pub(super) fn note_sent(&mut self, host: HostId, id: MessageId) {
+        let user = &self.users[host.0];
+        self.written.insert(id, Written { evening: self.evening, hidden_from: user.removed.clone() });
+        self.causes.extend(user.read.iter().rev().take(4).map(|cause| (*cause, id)));
+    }
+
+    /// Notes a message that a host delivers in its view.
+    fn note_live(&mut self, host: HostId, id: MessageId, text: &Text, position: Option<u64>) {
+        let user = &mut self.users[host.0];
+        user.read.push(id);
+        let all_had = self.all_had.entry(id).or_insert_with(|| user.got.clone());
+        all_had.retain(|id| user.got.contains(id));
+        if let Some(text) = serial(text) {
+            self.live.entry(text).or_default().insert(host, position);
+        }
+    }
+
     fn note_arrival(&mut self, setup: &Setup, host: HostId, arrival: &Arrival) -> Verdict {
         let &Arrival { chat, origin, message: HistoryEntry { id, ref text, .. }, .. } = arrival;
         let user = &mut self.users[host.0];
@@ -483,13 +525,11 @@ impl Diary {
         }
         match origin {
             Origin::Live(delivery) => {
-                user.read.push(id);
                 self.untimed.extend(text.written_at.is_none().then_some(id));
-                let all_had = self.all_had.entry(id).or_insert_with(|| user.got.clone());
-                all_had.retain(|id| user.got.contains(id));
                 if delivery.position.is_some() && delivery.uniform != Some(false) {
                     self.causes.extend(user.placed.replace(id).map(|before| (before, id)));
                 }
+                self.note_live(host, id, text, delivery.position);
             }
             Origin::CaughtUp => _ = user.caught_up.insert(id, user.stored),
             Origin::Synced { is_fresh } => {
@@ -546,5 +586,56 @@ impl Diary {
             return Err(("floors", format!("{host} gets {id}, which was written before it joined")));
         }
         Ok(())
+    }
+}
+
+/// The same for the programs of the library.
+impl Diary {
+    pub(super) fn begin_program(&mut self, host: HostId, key: UserKey) {
+        self.owners.insert(key, host);
+    }
+
+    /// Lets a program enter this group from now on.
+    pub(super) fn note_opening(&mut self, host: HostId, invitation: &Invitation) {
+        let opening = Opening { key: invitation.key, ..Opening::new(invitation.order) };
+        self.users[host.0].openings.insert(invitation.group, opening);
+    }
+
+    /// Notes that a program is out of the group. It comes back as a newcomer.
+    pub(super) fn end_stay(&mut self, host: HostId) {
+        let user = &mut self.users[host.0];
+        user.view = None;
+        user.shown.clear();
+        user.read.clear();
+        user.got.clear();
+    }
+
+    pub(super) fn note_text(&mut self, setup: &Setup, host: HostId, text: &Text) -> Verdict {
+        self.users[host.0].texts.extend(serial(text));
+        self.check_audience(setup, host, text)
+    }
+
+    pub(super) fn note_read_by_program(
+        &mut self,
+        setup: &Setup,
+        host: HostId,
+        message: &Message,
+        sort_time: Option<u64>,
+    ) -> Verdict {
+        let (chat, id) = (Chat::Group(message.group), message.id);
+        let text = payload::text(chat, &message.payload);
+        self.note_text(setup, host, &text)?;
+        if message.group != setup.group {
+            return Ok(());
+        }
+        let user = &mut self.users[host.0];
+        match sort_time {
+            Some(time) => _ = user.times.entry(id).and_modify(|own| *own = time.min(*own)).or_insert(time),
+            None => _ = self.untimed.insert(id),
+        }
+        if !message.caught_up {
+            self.note_live(host, id, &text, message.position);
+        }
+        self.note_shown(setup, host, (chat, id), &text)
     }
 }

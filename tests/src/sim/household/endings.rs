@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use decury::base::limits::MEMBERS_MAX;
 use decury::base::rng::Rng;
 
 use super::setup::{FOUNDER, NAMESAKE};
@@ -19,7 +20,7 @@ impl HouseholdRun<'_> {
     }
 
     /// Counts all computers of a user out of the group.
-    fn count_out(&mut self, user: HostId) {
+    pub(super) fn count_out(&mut self, user: HostId) {
         for host in self.setup.hosts().filter(|host| self.setup.owner(*host) == user) {
             self.diary.borrow_mut().users[host.0].is_removed = true;
         }
@@ -48,6 +49,12 @@ impl HouseholdRun<'_> {
         text
     }
 
+    /// Writes a text in the group that one user may never get. Those who join later get it as history.
+    pub(super) fn write_behind(&mut self, host: HostId, user: HostId) {
+        let everyone = (0..self.setup.visitor().0 + MEMBERS_MAX).map(HostId);
+        self.write_for(host, "", &Vec::from_iter(everyone.filter(|other| *other != user)));
+    }
+
     /// A user gets into two groups of one name: on two computers, or by an invitation.
     pub(super) fn namesakes(&mut self) -> Verdict {
         let Some([user, friend, _]) = self.cast() else { return Ok(()) };
@@ -58,7 +65,7 @@ impl HouseholdRun<'_> {
         self.world.run_for(Duration::from_secs(1));
         self.night();
 
-        let other = if let [_, laptop] = computers[..] {
+        let other = if let [_, .., laptop] = computers[..] {
             self.morning(&[laptop, friend]);
             self.run_line(friend, format!("!j {name}"));
             self.run_line(laptop, format!("!j {name}"));
@@ -129,20 +136,17 @@ impl HouseholdRun<'_> {
         }
         self.count("departures");
         self.leave(leaver, FOUNDER)?;
-        match computers[..] {
-            // A program of the library would let the other computer in.
-            [_, other] if !self.has_library_member() => self.return_unaware(other),
-            _ => Ok(()),
+        // Promised: "A program of the library lets in a computer that has slept through its user's departure"
+        if self.has_library_member() {
+            return Ok(());
         }
+        computers[1..].iter().try_for_each(|&other| self.return_unaware(other))
     }
 
     /// A computer starts that has not heard of its user's departure. It must get nothing new, and leave too.
     fn return_unaware(&mut self, computer: HostId) -> Verdict {
         self.meet(&self.members())?;
-        // Those who join later get it as history.
-        let others =
-            Vec::from_iter(self.setup.all_hosts().filter(|host| *host != self.setup.owner(computer)));
-        self.write_for(FOUNDER, "", &others);
+        self.write_behind(FOUNDER, self.setup.owner(computer));
         self.morning(&[computer]);
         self.wait(|run, diary| checks::has_left(&run.setup, diary, computer))?;
         self.count("computers of a user who has left");
@@ -153,10 +157,14 @@ impl HouseholdRun<'_> {
     /// Draws one of the stories after which the founder no longer invites or removes anyone, or none.
     pub(super) fn draw_ending(&self, rng: &mut Rng) -> Option<Story> {
         let members = self.members();
-        let stolen = self.setup.twin().filter(|twin| members.contains(twin));
+        let laptop = self.setup.twin().filter(|twin| members.contains(twin));
+        // After a new key, a tablet would have to be added again.
+        let stolen = laptop.filter(|_| self.setup.tablet().is_none_or(|tablet| !self.has_joined(tablet)));
         let has_one_computer = |user| self.computers(user).len() == 1;
-        match (rng.below(8), stolen) {
+        match (rng.below(10), stolen) {
             _ if self.syncing_people().len() < 2 => None,
+            (8, _) if laptop.is_some() => Some(Story::FullGroup),
+            (9, _) if laptop.is_some() => laptop.map(Story::Move),
             (3, _) => Some(Story::HandOver),
             (4, _) => Some(Story::Continuation),
             // A member whose program knows nothing of retired keys passes messages on to them.
@@ -167,7 +175,7 @@ impl HouseholdRun<'_> {
             (6 | 7, Some(laptop)) if members.contains(&NAMESAKE) => Some(Story::Correction(laptop)),
             (0 | 5, _) if has_one_computer(NAMESAKE) => Some(Story::FreshStart),
             (1 | 6, _) if has_one_computer(FOUNDER) && self.people().len() > 3 => Some(Story::OldBackup),
-            (2 | 7, _) => Some(Story::Club),
+            (2 | 7 | 8, _) => Some(Story::Club),
             (0 | 1 | 5, _) => Some(Story::Visit),
             _ => None,
         }
@@ -208,12 +216,8 @@ impl HouseholdRun<'_> {
         self.meet(&self.members())?;
         let others = Vec::from_iter(self.people().into_iter().filter(|host| *host != heir));
         if others.len() > 1 {
-            let user = self.pick_to_remove(&others);
-            self.type_line(heir, format!("!remove {user}"));
-            self.wait(|_, diary| {
-                checks::has_removed(diary, heir, user).map_err(|(_, what)| ("succession", what))
-            })?;
-            self.count_out(user);
+            let user = self.pick(&others);
+            self.remove_user(heir, user, "succession")?;
         }
         self.count("successors");
         self.night();

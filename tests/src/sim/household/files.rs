@@ -111,7 +111,7 @@ impl HouseholdRun<'_> {
             known(diary, host).into_iter().filter(move |(_, file)| is_its_own(file))
         });
         let on_offer = Vec::from_iter(on_offer.map(|(serial, _)| serial));
-        for &host in members.iter().filter(|host| Some(**host) != self.setup.library) {
+        for &host in members {
             self.keeps_no_deleted_file(diary, host)?;
             self.keeps_own_files(diary, host)?;
             for (serial, file) in known(diary, host).into_iter().filter(|(it, _)| on_offer.contains(it)) {

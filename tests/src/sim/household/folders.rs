@@ -69,8 +69,10 @@ impl Folders {
 
     /// Deletes all files of a folder.
     pub(super) fn clear(&self, host: HostId, folder: Folder) {
-        let folder = self.get(host, folder);
-        folder.contents().keys().for_each(|path| folder.remove(&path.to_string_lossy()));
+        let parent = if folder == Folder::Kept { Folder::Uploads } else { folder };
+        for path in self.contents(host, folder).keys() {
+            self.get(host, parent).remove(&path.to_string_lossy());
+        }
     }
 
     /// Cuts the copy of the file with this number short, or flips a bit in it.

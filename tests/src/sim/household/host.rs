@@ -65,12 +65,15 @@ pub(super) fn start(
     folders: &Folders,
 ) -> Box<dyn HostProgram> {
     let host = boot.host;
-    if setup.twin() == Some(host) || host == setup.stranger() || setup.toms().contains(&host) {
+    let epoch = Duration::from_secs((EPOCH + setup.clocks.get(host.0).unwrap_or(&0)).unsigned_abs());
+    let epoch = epoch + diary.borrow().users[host.0].ahead;
+    if setup.is_program(host) {
+        return super::program::start(boot, setup, diary, epoch);
+    }
+    if setup.is_further_computer(host) || host == setup.stranger() || setup.toms().contains(&host) {
         boot = boot.for_user_of(setup.owner(host), setup.name(host));
     }
     let mut disk = diary.borrow_mut().users[host.0].restored.take().unwrap_or_else(|| boot.node_disk());
-    let epoch = Duration::from_secs((EPOCH + setup.clocks.get(host.0).unwrap_or(&0)).unsigned_abs());
-    let epoch = epoch + diary.borrow().users[host.0].ahead;
     let mut restored = disk.restart();
     // The user's key may have changed.
     let random = Rng::from_seed(boot.seed ^ boot.incarnation().0).bits().to_le_bytes().repeat(4);
@@ -81,9 +84,7 @@ pub(super) fn start(
     if !restored.retirements.is_empty() || !is_first_key {
         boot.protection = Protection::Sealed(Box::new(keys));
     }
-    let is_messenger = setup.library != Some(host);
     let mut config = SessionConfig {
-        is_messenger,
         epoch: epoch.as_micros() as u64,
         is_unattended: setup.always_on == Some(host) || host == setup.club_pi(),
         ..config(&boot, &setup)
@@ -98,10 +99,10 @@ pub(super) fn start(
     let former = diary.borrow_mut().users[host.0].doors.take();
     let doors = DoorRig::start(former.as_ref(), &restored, random, boot.now);
     let mut screens = Screens::new(&config, diary.borrow().ledger.clone());
-    let is_new = setup.twin() == Some(host) && restored.highest.values().all(|highest| *highest == 0);
+    let is_new = setup.is_further_computer(host) && restored.highest.values().all(|highest| *highest == 0);
     let mut rig = Rig::start_from(config, disk, restored, boot.now);
     let limit = if setup.has_small_caches { SMALL_CACHE_BYTES } else { CACHE_BYTES };
-    let cache_limit = (setup.has_files && is_messenger).then_some(limit);
+    let cache_limit = setup.has_files.then_some(limit);
     let [uploads, cache] = [Folder::Uploads, Folder::Cache].map(|it| folders.get(host, it).to_path_buf());
     let folders = FileFolders { uploads, cache, cache_limit };
     rig.session.set_file_folders(boot.now, folders.clone());
@@ -132,8 +133,7 @@ impl Person for Member {
         let mut diary = self.diary.borrow_mut();
         self.judge(context, diary.note_event(&self.setup, self.host, &event));
         self.judge(context, diary.check_authors(&self.setup, self.host, &event, session));
-        let invitation = session.invitation(self.setup.group).map(|each| each.to_string());
-        diary.users[self.host.0].invitation = invitation.unwrap_or_default();
+        diary.users[self.host.0].invitation = session.invitation(self.setup.group);
         diary.users[self.host.0].show_at_doors(context.now, event, session);
     }
 

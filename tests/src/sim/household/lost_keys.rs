@@ -80,9 +80,8 @@ impl HouseholdRun<'_> {
     fn invite_accomplice(&mut self, laptop: HostId, witness: HostId) -> Verdict {
         let accomplice = self.setup.accomplice();
         self.morning(&[laptop, witness, accomplice]);
-        self.wait(|_, diary| checks::can_invite(diary, laptop))?;
-        let invitation = self.diary.borrow().users[laptop.0].invitation.clone();
-        self.type_line(accomplice, format!("!j {invitation}"));
+        let join = self.invitation_of(laptop)?;
+        self.type_line(accomplice, join);
         self.wait(|run, diary| checks::together(&run.setup, diary, &[witness, accomplice]))?;
         self.world.run_for(Duration::from_secs(3));
         self.count("accomplices");
@@ -135,10 +134,9 @@ impl HouseholdRun<'_> {
 
         let others = Vec::from_iter(self.members().into_iter().filter(|host| *host != NAMESAKE));
         self.meet(&others)?;
-        self.wait(|_, diary| checks::can_invite(diary, FOUNDER))?;
-        let invitation = self.diary.borrow().users[FOUNDER.0].invitation.clone();
+        let join = self.invitation_of(FOUNDER)?;
         self.morning(&[NAMESAKE]);
-        self.run_line(NAMESAKE, format!("!j {invitation}"));
+        self.run_line(NAMESAKE, join);
         for host in self.friends_of(NAMESAKE) {
             self.recognise(host, NAMESAKE, self.setup.name(NAMESAKE))?;
         }
@@ -170,7 +168,7 @@ impl HouseholdRun<'_> {
         self.remove()?;
         let removed = before.into_iter().find(|host| !self.members().contains(host));
         let newcomer =
-            self.setup.hosts().find(|host| !self.has_joined(*host) && self.setup.twin() != Some(*host));
+            self.setup.hosts().find(|host| !self.has_joined(*host) && !self.setup.is_further_computer(*host));
         if let Some(newcomer) = newcomer {
             self.invite(newcomer)?;
         }

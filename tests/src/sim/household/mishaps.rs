@@ -62,14 +62,20 @@ impl HouseholdRun<'_> {
     }
 
     /// Sends a photo, and waits until the reader has its message and has fetched it unasked.
-    fn share_photo(&mut self, writer: HostId, reader: HostId, photo: u64) -> Verdict {
+    pub(super) fn share_photo(&mut self, writer: HostId, reader: HostId, photo: u64) -> Verdict {
         self.send_photo(writer, photo);
         self.await_copy(reader, Folder::Cache, photo, "files arrive")?;
         self.world.run_for(Duration::from_secs(1));
         Ok(())
     }
 
-    fn await_copy(&mut self, host: HostId, folder: Folder, photo: u64, promise: &'static str) -> Verdict {
+    pub(super) fn await_copy(
+        &mut self,
+        host: HostId,
+        folder: Folder,
+        photo: u64,
+        promise: &'static str,
+    ) -> Verdict {
         self.wait(|run, _| run.has_copy(host, folder, photo, promise))
     }
 
@@ -85,7 +91,7 @@ impl HouseholdRun<'_> {
     }
 
     /// Does what a click on a photo does.
-    fn open(&mut self, host: HostId, photo: u64) {
+    pub(super) fn open(&mut self, host: HostId, photo: u64) {
         let offer = known(&self.diary.borrow(), host).into_iter().rfind(|(serial, _)| *serial == photo);
         if let Some((_, file)) = offer {
             self.world.command(host, UserCommand::OpenFile { number: file.number });
@@ -163,7 +169,7 @@ impl HouseholdRun<'_> {
     }
 
     /// Returns the number of a new photo with one of the four sizes.
-    fn draw_photo(&mut self, size: u64) -> u64 {
+    pub(super) fn draw_photo(&mut self, size: u64) -> u64 {
         self.serial = (self.serial + 1).next_multiple_of(4) + size;
         self.serial
     }

@@ -1,8 +1,9 @@
 //! Runs a year of a secret group whose members use `decury` as it comes, and are rarely together.
 //!
 //! On each *evening*, some users start their programs or open their laptops, write and end, often before sync has finished.
-//! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `albums`, `mishaps`, `regrets`, `strangers`, `lost_keys`, `corrections`, a `club`, `visits` and other `endings`.
-//! `host` runs a session, `answers` lets its user follow the screen, `diary` notes what each user has typed and got, `meetings` who
+//! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `albums`, `mishaps`, `regrets`, `strangers`, `lost_keys`, `corrections`, a `club`, `visits`,
+//! `turns`, `comebacks`, `moves` and other `endings`. `host` runs a session, `program` a member of the library,
+//! `answers` lets its user follow the screen, `diary` notes what each user has typed and got, `meetings` who
 //! has met whom, and `checks` has what must hold once members have met.
 
 mod albums;
@@ -10,6 +11,7 @@ mod answers;
 mod authors;
 mod checks;
 mod club;
+mod comebacks;
 mod corrections;
 mod deletions;
 mod diary;
@@ -20,12 +22,15 @@ mod host;
 mod lost_keys;
 mod meetings;
 mod mishaps;
+mod moves;
 mod notifications;
+mod program;
 mod regrets;
 mod setup;
 mod stories;
 mod strangers;
 mod texts;
+mod turns;
 mod visits;
 mod year;
 
@@ -43,7 +48,7 @@ use super::host::Habits;
 use super::network::{Hosts, NetworkRule};
 use super::people::Reached;
 use super::program::UserCommand;
-use super::run::{RunOutcome, conduct_with};
+use super::run::{RESTING_BYTES, RESTING_FOR, RunOutcome, conduct_with};
 use super::{HostId, World, tracker};
 use diary::Diary;
 use folders::Folders;
@@ -59,7 +64,8 @@ const DAY: Duration = Duration::from_secs(24 * 3_600);
 const CLOSED_FOR: Duration = Duration::from_secs(10_000 * 24 * 3_600);
 
 /// A broken promise, and how it is broken.
-type Verdict = Result<(), (&'static str, String)>;
+type Broken = (&'static str, String);
+type Verdict = Result<(), Broken>;
 
 fn require(holds: bool, promise: &'static str, what: impl FnOnce() -> String) -> Verdict {
     if holds { Ok(()) } else { Err((promise, what())) }
@@ -68,11 +74,13 @@ fn require(holds: bool, promise: &'static str, what: impl FnOnce() -> String) ->
 /// The number of runs in which each of the [`STORIES`] is sure to occur.
 const ALL_STORIES_WITHIN: u64 = 500;
 /// The stories, by the names under which they are counted. Each returns early if the household lacks its cast.
-const STORIES: [&str; 41] = [
+const STORIES: [&str; 48] = [
     "a Pi that joined first",
     "accomplices",
     "albums",
     "albums on another computer",
+    "comebacks",
+    "comebacks with a computer asleep",
     "computers of a user who has left",
     "continuations",
     "corrections with a computer off",
@@ -87,11 +95,13 @@ const STORIES: [&str; 41] = [
     "founders' new keys",
     "fresh starts",
     "full disks",
+    "full groups",
     "hosts who leave",
     "interrupted downloads",
     "invitations from a second computer",
     "mail",
     "members' new keys",
+    "moves",
     "namesakes by invitation",
     "namesakes on two computers",
     "namesakes who start afresh",
@@ -108,6 +118,9 @@ const STORIES: [&str; 41] = [
     "strangers with a known name",
     "successors",
     "trips",
+    "turns",
+    "turns beside a program",
+    "turns of three computers",
     "wrong answers",
     "wrong codes",
 ];
@@ -174,18 +187,23 @@ impl HouseholdRun<'_> {
     fn new(setup: Rc<Setup>, world: &mut World, diary: Rc<RefCell<Diary>>) -> HouseholdRun<'_> {
         world.is_sealed = true;
         let folders = Rc::new(Folders::new(&setup));
-        diary.borrow_mut().users.resize_with(setup.visitor().0 + 1, Default::default);
-        for host in (0..=setup.visitor().0).map(HostId) {
-            if setup.tracker == Some(host) {
-                world.add_host(Habits::default(), tracker::starter());
-                continue;
-            }
-            let (setup, diary, folders) = (setup.clone(), diary.clone(), folders.clone());
-            let starter = move |boot| host::start(boot, setup.clone(), diary.clone(), &folders);
-            world.add_host(Habits::default(), Rc::new(starter));
-        }
         world.add_rule(NetworkRule::everywhere(Fault::Loss(Ratio(setup.loss, 100))));
-        HouseholdRun { world, rng: Rng::from_seed(0), setup, diary, folders, serial: 0, uploads: 0 }
+        let mut run =
+            HouseholdRun { world, rng: Rng::from_seed(0), setup, diary, folders, serial: 0, uploads: 0 };
+        while run.add_host() < run.setup.visitor() {}
+        run
+    }
+
+    /// Adds the next computer, which is switched off.
+    fn add_host(&mut self) -> HostId {
+        let host = HostId(self.diary.borrow().users.len());
+        self.diary.borrow_mut().users.push(Default::default());
+        if self.setup.tracker == Some(host) {
+            return self.world.add_host(Habits::default(), tracker::starter());
+        }
+        let (setup, diary, folders) = (self.setup.clone(), self.diary.clone(), self.folders.clone());
+        let starter = move |boot| host::start(boot, setup.clone(), diary.clone(), &folders);
+        self.world.add_host(Habits::default(), Rc::new(starter))
     }
 
     fn found(&mut self) {
@@ -216,11 +234,11 @@ impl HouseholdRun<'_> {
 
     fn draw_story(&self, rng: &mut Rng) -> Story {
         let mut strangers = self.setup.hosts().filter(|host| !self.has_joined(*host));
-        let stranger = strangers.find(|host| self.setup.twin() != Some(*host));
-        let twin = self.setup.twin().filter(|twin| !self.has_joined(*twin));
+        let stranger = strangers.find(|host| !self.setup.is_further_computer(*host));
+        let twin = self.setup.twin().into_iter().chain(self.setup.tablet()).find(|it| !self.has_joined(*it));
         let twin = twin.filter(|twin| self.members().contains(&self.setup.owner(*twin)));
         let laptop = self.setup.twin().filter(|twin| self.members().contains(twin));
-        match (rng.below(28), stranger, twin) {
+        match (rng.below(32), stranger, twin) {
             (0 | 1, Some(newcomer), _) => Story::Invitation(newcomer),
             (2, ..) if self.people().len() > 3 => Story::Removal,
             (3 | 4, ..) if self.setup.has_backups => Story::BackupOrRestore,
@@ -237,6 +255,8 @@ impl HouseholdRun<'_> {
             (20, ..) => Story::SecondThoughts,
             (21 | 22, ..) => Story::Album,
             (23..26, ..) => Story::Mishap,
+            (26 | 27, ..) if laptop.is_some() => Story::Turns,
+            (28 | 29, ..) => Story::Comeback,
             _ => Story::Evening,
         }
     }
@@ -272,6 +292,10 @@ impl HouseholdRun<'_> {
             Story::LateEdit => self.late_edit(),
             Story::SecondThoughts => self.second_thoughts(),
             Story::Correction(laptop) => self.correction(laptop),
+            Story::Turns => self.turns(),
+            Story::FullGroup => self.full_group(),
+            Story::Comeback => self.comeback(),
+            Story::Move(laptop) => self.move_to(laptop),
         }
     }
 
@@ -289,7 +313,33 @@ impl HouseholdRun<'_> {
             self.world.command(host, UserCommand::List);
         }
         self.world.run_for(Duration::from_millis(100));
-        Ok(())
+        self.rest()
+    }
+
+    /// Checks that computers at which no one writes come to rest, and then send no more than idle mode allows.
+    fn rest(&mut self) -> Verdict {
+        self.world.run_for(RESTING_FOR);
+        // A download asks for two minutes before it gives up a file that no one has.
+        let until = self.world.now() + 4 * RESTING_FOR;
+        loop {
+            let verdict = self.stay_silent();
+            if verdict.is_ok() || self.world.now() >= until {
+                return verdict;
+            }
+        }
+    }
+
+    fn stay_silent(&mut self) -> Verdict {
+        let before = self.world.figures().bytes;
+        self.world.run_for(RESTING_FOR);
+        let sent = self.world.figures().bytes - before;
+        let awake = self.setup.all_hosts().filter(|host| self.is_awake(*host)).count();
+        // A computer looks for the others, also for those that are off.
+        let known = self.world.hosts().filter(|host| self.diary.borrow().has_run(*host)).count();
+        let pairs = (awake * known.max(self.setup.hosts().count())) as u64;
+        require(sent <= pairs * RESTING_BYTES, "silence is free", || {
+            format!("{awake} resting computers have sent {sent} bytes in {RESTING_FOR:?}, to {known}")
+        })
     }
 
     fn count(&self, situation: &'static str) {
@@ -311,7 +361,7 @@ impl HouseholdRun<'_> {
 
     /// Returns the first computers of the members.
     fn people(&self) -> Vec<HostId> {
-        self.members().into_iter().filter(|host| self.setup.twin() != Some(*host)).collect()
+        self.members().into_iter().filter(|host| !self.setup.is_further_computer(*host)).collect()
     }
 
     /// Returns the hosts that have joined and are not removed.
@@ -332,10 +382,10 @@ impl HouseholdRun<'_> {
         hosts[self.rng.below(hosts.len() as u64) as usize]
     }
 
-    /// Picks the user whom an admin removes. A program of the library follows no new key by itself, so it is the first to go.
-    fn pick_to_remove(&mut self, users: &[HostId]) -> HostId {
-        let picked = self.pick(users);
-        self.setup.library.filter(|library| users.contains(library)).unwrap_or(picked)
+    /// Returns the line that joins the group through a member.
+    fn invitation_of(&mut self, inviter: HostId) -> Result<String, Broken> {
+        self.wait(|_, diary| checks::can_invite(diary, inviter))?;
+        Ok(self.diary.borrow().users[inviter.0].invitation.iter().map(|it| format!("!j {it}")).collect())
     }
 
     fn type_line(&mut self, host: HostId, line: String) {
@@ -387,6 +437,11 @@ impl HouseholdRun<'_> {
             if self.world.is_paused(host) {
                 self.count("laptops opened");
                 self.world.pause(host, Duration::ZERO);
+            }
+            // Her session has ended with her host's former run.
+            let is_her_host = self.diary.borrow().visit.as_ref().is_some_and(|visit| visit.host == host);
+            if is_her_host && !self.world.is_up(host) {
+                self.world.kill(self.setup.visitor());
             }
             self.world.start(host);
         }

@@ -27,7 +27,7 @@ pub(super) struct Setup {
     pub(super) store: usize,
     /// How far each computer's clock is ahead, in seconds.
     pub(super) clocks: Vec<i64>,
-    /// The user whose program the others take for one of the library. It does not sync.
+    /// The member who is a program of the library.
     pub(super) library: Option<HostId>,
     /// The user who gets a second computer, which is the last one.
     pub(super) twin_of: Option<HostId>,
@@ -48,12 +48,16 @@ pub(super) struct Setup {
     /// Whether the file caches hold only a few photos.
     #[serde(default)]
     pub(super) has_small_caches: bool,
+    /// Whether the user with a second computer also gets a third one, which is the last but one.
+    #[serde(default)]
+    pub(super) has_tablet: bool,
 }
 
 impl Setup {
     pub(super) fn draw(rng: &mut Rng) -> Setup {
         let twin_of = rng.chance(2, 3).then(|| HostId(rng.below(2) as usize));
-        let hosts = 4 + rng.below(3) as usize + usize::from(twin_of.is_some());
+        let has_tablet = twin_of.is_some() && rng.chance(1, 4);
+        let hosts = 4 + rng.below(3) as usize + usize::from(twin_of.is_some()) + usize::from(has_tablet);
         let mut clocks: Vec<i64> = (0..hosts).map(|_| rng.below(600) as i64 - 300).collect();
         if rng.chance(1, 5) {
             let days = [400, -400][rng.below(2) as usize];
@@ -74,6 +78,7 @@ impl Setup {
             has_files: true,
             has_deletions: true,
             has_small_caches: rng.chance(3, 4),
+            has_tablet,
         }
     }
 
@@ -100,7 +105,7 @@ impl Setup {
         HostId(self.toms()[2].0 + 1)
     }
 
-    /// Returns the node of the club's visitor, which is the last host.
+    /// Returns the node of the club's visitor, which is the last host but for the programs that fill a group.
     pub(super) fn visitor(&self) -> HostId {
         HostId(self.club_pi().0 + 1)
     }
@@ -119,12 +124,25 @@ impl Setup {
         self.twin_of.and(self.hosts().last())
     }
 
+    pub(super) fn tablet(&self) -> Option<HostId> {
+        self.has_tablet.then(|| HostId(self.clocks.len() - 2))
+    }
+
+    /// Whether a host is a user's second or third computer.
+    pub(super) fn is_further_computer(&self, host: HostId) -> bool {
+        [self.twin(), self.tablet()].contains(&Some(host))
+    }
+
     /// Returns the first computer of a host's user.
     pub(super) fn owner(&self, host: HostId) -> HostId {
         match self.twin_of {
-            Some(owner) if self.twin() == Some(host) => owner,
+            Some(owner) if self.is_further_computer(host) => owner,
             _ => host,
         }
+    }
+
+    pub(super) fn is_program(&self, host: HostId) -> bool {
+        self.library == Some(host) || host > self.visitor()
     }
 
     /// Returns the name of a host's user.

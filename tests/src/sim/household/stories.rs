@@ -5,9 +5,10 @@ use std::time::Duration;
 use decury::base::id::MessageId;
 use decury_model::Chat;
 
+use super::diary::Diary;
 use super::setup::FOUNDER;
 use super::texts::{marker, serial};
-use super::{HouseholdRun, Verdict, checks};
+use super::{HouseholdRun, Verdict, checks, require};
 use crate::sim::HostId;
 
 impl HouseholdRun<'_> {
@@ -55,19 +56,15 @@ impl HouseholdRun<'_> {
             self.count("invitations from a second computer");
         }
         let inviter = hosts[0];
-        self.wait(|_, diary| checks::can_invite(diary, inviter))?;
+        let join = self.invitation_of(inviter)?;
         self.diary.borrow_mut().note_invitation(&self.setup, inviter, newcomer);
-        let invitation = self.diary.borrow().users[inviter.0].invitation.clone();
         self.morning(&[newcomer]);
-        self.type_line(newcomer, format!("!j {invitation}"));
+        self.type_line(newcomer, join);
         self.wait(|run, diary| checks::together(&run.setup, diary, &[&hosts[..], &[newcomer]].concat()))?;
         self.wait(|run, diary| checks::has_history(&run.setup, diary, newcomer))?;
         for &host in &hosts {
             let greeting = self.write(host, "", "");
-            // Without sync, a text from a second computer waits until that one takes over.
-            if Some(newcomer) != self.setup.library || hosts.len() == 1 {
-                self.wait(|_, diary| checks::has_text(diary, newcomer, greeting, "greetings"))?;
-            }
+            self.wait(|_, diary| checks::has_text(diary, newcomer, greeting, "greetings"))?;
         }
         // A removal keeps only those whom the founder's first computer knows.
         self.meet(&[FOUNDER])?;
@@ -76,16 +73,37 @@ impl HouseholdRun<'_> {
     }
 
     pub(super) fn remove(&mut self) -> Verdict {
-        let user = self.pick_to_remove(&self.people()[1..]);
+        let user = self.pick(&self.people()[1..]);
         self.morning(&[FOUNDER]);
         self.wait(|run, diary| checks::together(&run.setup, diary, &[FOUNDER]))?;
-        self.type_line(FOUNDER, format!("!remove {user}"));
-        self.wait(|_, diary| checks::has_removed(diary, FOUNDER, user))?;
-        for host in self.setup.hosts().filter(|host| self.setup.owner(*host) == user) {
-            self.diary.borrow_mut().users[host.0].is_removed = true;
-        }
+        self.remove_user(FOUNDER, user, "removal")?;
         self.count("removals");
         self.night();
+        Ok(())
+    }
+
+    /// An admin removes a user, and gives the program that stays a new invitation.
+    pub(super) fn remove_user(&mut self, admin: HostId, user: HostId, promise: &'static str) -> Verdict {
+        self.wait(|_, diary| checks::can_invite(diary, admin))?;
+        let key = |diary: &Diary| Some(diary.users[admin.0].invitation.as_ref()?.key);
+        let former = key(&self.diary.borrow());
+        self.type_line(admin, format!("!remove {user}"));
+        self.wait(|_, diary| {
+            let has_moved = key(diary).is_some_and(|key| Some(key) != former);
+            require(diary.users[admin.0].removed.contains(&user) && has_moved, promise, || {
+                format!("{admin} cannot remove {user}")
+            })
+        })?;
+        self.count_out(user);
+        if let Some(program) = self.setup.library.filter(|_| self.has_library_member()) {
+            let join = self.invitation_of(admin)?;
+            self.morning(&[program]);
+            self.type_line(program, join);
+            let mut hosts = self.computers(admin);
+            hosts.retain(|host| self.is_awake(*host));
+            hosts.push(program);
+            self.wait(|run, diary| checks::together(&run.setup, diary, &hosts))?;
+        }
         Ok(())
     }
 
@@ -140,7 +158,7 @@ impl HouseholdRun<'_> {
         lines.iter().find(|line| serial(&line.text) == Some(text)).map(|line| line.id)
     }
 
-    /// A user writes on any computer while no other member is there. The reader finds the text in the mailbox.
+    /// A user writes on her computers while no other member is there. The reader finds the texts in the mailbox.
     pub(super) fn mail(&mut self) -> Verdict {
         let Some([writer, _, reader]) = self.cast() else { return Ok(()) };
         let computers = self.computers(writer);
@@ -148,12 +166,17 @@ impl HouseholdRun<'_> {
         self.night();
         self.meet(&computers)?;
         let host = self.pick(&computers);
-        let text = self.write(host, "", &format!(" {reader}"));
+        let mut texts = vec![self.write(host, "", &format!(" {reader}"))];
+        for &host in &computers {
+            texts.push(self.write_for(host, &format!("!p {reader} "), &[writer, reader]));
+        }
         self.world.run_for(Duration::from_secs(30));
         self.night();
 
         self.morning(&[reader]);
-        self.wait(|_, diary| checks::has_text(diary, reader, text, "mailboxes"))?;
+        for text in texts {
+            self.wait(|_, diary| checks::has_text(diary, reader, text, "mailboxes"))?;
+        }
         self.await_notifications()?;
         self.count(if computers.len() > 1 { "mail from two computers" } else { "mail" });
         self.night();

@@ -84,7 +84,9 @@ impl HouseholdRun<'_> {
         self.meet(&[desktop, friend])?;
 
         // Some routers let no datagram through, so that only the tracker can relay.
-        let is_strict = self.setup.tracker.is_some() && self.rng.chance(1, 2);
+        // A program of the library uses no tracker.
+        let is_strict =
+            self.setup.tracker.is_some() && !self.setup.is_program(friend) && self.rng.chance(1, 2);
         let blocked = if is_strict { Hosts::of(&self.present()) } else { Hosts::one(desktop) };
         let router = Effect::Router { inside: laptop, forgets_after: Duration::from_secs(30) };
         let cut = |from, to| NetworkRule { from, to, effect: Effect::Fault(Fault::Cut) };
@@ -99,10 +101,7 @@ impl HouseholdRun<'_> {
         {
             for (writer, reader) in [(friend, laptop), (laptop, friend)] {
                 let text = self.write(writer, "", "");
-                // Without sync, a text from a second computer waits until that one takes over.
-                if Some(reader) != self.setup.library {
-                    self.wait(|_, diary| checks::has_text(diary, reader, text, "trips"))?;
-                }
+                self.wait(|_, diary| checks::has_text(diary, reader, text, "trips"))?;
             }
         } else {
             self.wait(|_, diary| checks::is_in_or_told(diary, laptop))?;

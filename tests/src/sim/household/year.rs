@@ -40,6 +40,10 @@ pub(super) enum Story {
     Correction(HostId),
     Mishap,
     Visit,
+    Turns,
+    FullGroup,
+    Comeback,
+    Move(HostId),
 }
 
 /// All that decides a run.

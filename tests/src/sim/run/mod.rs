@@ -33,8 +33,8 @@ const FIND_WITHIN: Duration = Duration::from_secs(3);
 /// The same if nodes rest. They also notice a crash within this time, although no one writes.
 const RESTING_FIND_WITHIN: Duration = Duration::from_secs(58);
 /// Time for which nodes that all rest are observed, and the bytes that each may send to each other host meanwhile.
-const RESTING_FOR: Duration = Duration::from_secs(60);
-const RESTING_BYTES: u64 = 3_000;
+pub(super) const RESTING_FOR: Duration = Duration::from_secs(60);
+pub(super) const RESTING_BYTES: u64 = 3_000;
 /// Time within which a session that has lost its tracker signs in again. It retries after at most five seconds.
 const SIGN_IN_WITHIN: Duration = Duration::from_secs(6);
 /// Time after that within which a message must be delivered everywhere.

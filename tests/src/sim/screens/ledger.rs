@@ -9,7 +9,7 @@ use decury_model::messages::rows::{Key, Receipt};
 use decury_model::payload;
 use decury_model::payload::extra::Extra;
 use decury_model::timeline::{Content, Delivery, Flag, Scene};
-use decury_model::{Accepted, Change, Chat, JournalRecord, Origin, StoreTask};
+use decury_model::{Change, Chat, JournalRecord, Origin, StoreTask};
 
 use super::Verdict;
 
@@ -22,11 +22,9 @@ pub(crate) struct Ledger {
     /// The messages that sessions have given to their stores.
     received: BTreeSet<MessageCopy>,
     durable: BTreeSet<MessageCopy>,
-    /// The users who run a program of the library.
-    pub(super) programs: BTreeSet<UserName>,
-    /// The content of each private message as it was written, and the private contents on each user's disk.
+    /// The content of each private message as it was written, and the texts that programs of the library have read.
     written: BTreeMap<MessageId, Bytes>,
-    durable_texts: BTreeSet<(UserName, Chat, Bytes)>,
+    read_by_programs: BTreeSet<(UserName, Chat, Bytes)>,
     /// The edit that has given a message this text.
     edits: BTreeMap<(MessageId, Bytes), MessageId>,
     /// What each user has deleted. Her node confirms an edit of such a message, and drops it.
@@ -90,26 +88,20 @@ impl Ledger {
 
     pub(super) fn note_commit(&mut self, user: UserName, tasks: &[StoreTask]) {
         self.durable.extend(tasks.iter().flat_map(|task| copies_in(user, task)));
-        for task in tasks {
-            if let StoreTask::Append(JournalRecord::Accepted(Accepted {
-                chat: chat @ Chat::User(_),
-                messages,
-                ..
-            })) = task
-            {
-                let texts = messages
-                    .iter()
-                    .map(|(message, _)| (user, without_suffix(*chat), message.payload.clone()));
-                self.durable_texts.extend(texts);
-            }
-        }
     }
 
-    /// Whether a private text to or from a program is on its receiver's disk. It travels without its id, but no two texts are equal.
-    fn has_as_plain_text(&self, author: UserName, (receiver, chat, id): MessageCopy) -> bool {
-        let is_with_program = self.programs.contains(&author) || self.programs.contains(&receiver);
-        let is_there = |text: &Bytes| self.durable_texts.contains(&(receiver, chat, text.clone()));
-        is_with_program && self.written.get(&id).is_some_and(is_there)
+    /// Notes a message that a program of the library has read.
+    pub(crate) fn note_read_by_program(&mut self, user: UserName, chat: Chat, id: MessageId, payload: Bytes) {
+        match chat {
+            Chat::Group(_) => self.received.insert((user, chat, id)),
+            Chat::User(_) => self.read_by_programs.insert((user, chat, payload)),
+        };
+    }
+
+    /// Whether a program has read a private text. It travels without its id, but no two texts are equal.
+    fn has_as_plain_text(&self, (receiver, chat, id): MessageCopy) -> bool {
+        let is_read = |text: &Bytes| self.read_by_programs.contains(&(receiver, chat, text.clone()));
+        self.written.get(&id).is_some_and(is_read)
     }
 
     pub(super) fn note_compared(&mut self, scene: &Scene) {
@@ -160,7 +152,7 @@ impl Ledger {
             for (&receiver, &receipt) in &message.receipts {
                 let copy @ (_, there, _) = copy_at(receiver, (user, chat, id));
                 let is_claimed = is_for_all || receipt == Receipt::Delivered;
-                if !is_claimed || copies.contains(&copy) || self.has_as_plain_text(user, copy) {
+                if !is_claimed || copies.contains(&copy) || self.has_as_plain_text(copy) {
                     continue;
                 }
                 let has_deleted = |(user, chat, erasure): &(UserName, Chat, Erasure)| {

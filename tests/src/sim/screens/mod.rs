@@ -83,9 +83,6 @@ impl Screens {
     pub(super) fn new(config: &SessionConfig, ledger: Rc<RefCell<Ledger>>) -> Screens {
         let screen = Screen { next_at: Some(Instant::ZERO), ..Screen::default() };
         let mut rng = Rng::from_seed(!config.seed);
-        if !config.is_messenger {
-            ledger.borrow_mut().programs.insert(config.name);
-        }
         Screens {
             config: config.clone(),
             folders: None,

@@ -88,6 +88,22 @@ fn a_newcomer_takes_no_subscription_of_a_removed_user_from_the_history() {
     assert_eq!(Vec::from_iter(subscribers.keys().map(|user| user.as_str())), ["bob"]);
 }
 
+#[test]
+fn a_newcomer_drops_no_member_and_no_subscription_while_she_lacks_the_facts() {
+    let mut world = camp();
+    let (camp, cid) = (group("camp"), "cid".parse().unwrap());
+    let subscription = world.nodes[ANN].session.core.subscription(camp, cid);
+    stop(&mut world, CID);
+    let dee = enter(&mut world, "dee", ANN, None);
+    let session = &mut world.nodes[dee].session;
+    let (core, facts) = (&mut session.core, &session.facts);
+    core.published.set(camp, Published { entitled: [core.me].into(), ..Published::default() });
+    facts.limit_roster(core, camp);
+    core.subscribe(camp, cid, subscription);
+    assert_eq!(core.subscription(camp, cid), subscription);
+    assert!(core.rosters.entries(camp).any(|(_, entry)| entry.name.is_of(cid)));
+}
+
 /// Starts a user's program again, with notifications.
 pub(super) fn wake(world: &mut SessionWorld, former: usize) -> usize {
     world.peers = (0..world.nodes.len()).filter(|node| !world.nodes[*node].asleep).map(address).collect();
