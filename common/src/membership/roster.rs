@@ -60,6 +60,10 @@ pub(super) struct Applicant {
 impl Applicant {
     fn is_fresh(&self, now: Instant, mesh: &Mesh, nodes: &BTreeMap<Incarnation, RosterNode>) -> bool {
         let node = self.member.id.incarnation;
+        // The node has given up that request, and entered the group anew. It would not answer for its former self.
+        if nodes.get(&node).is_some_and(|known| known.beacon.member > self.member.id) {
+            return false;
+        }
         let is_in_its_view =
             self.view.is_some() && nodes.get(&node).is_some_and(|known| known.view == self.view);
         let kept =
