@@ -16,3 +16,4 @@ mod sleep_summary;
 mod status_lines;
 pub mod threads;
 pub mod tui;
+mod turns;

@@ -11,8 +11,8 @@ use decury_model::messages::rows::GroupChange;
 use decury_model::timeline::lines;
 use decury_model::timeline::standing::StandingNotices;
 use decury_model::{
-    AlertRules, Arrival, Chat, Invitation, Lifetime, MemberSummary, MembershipNotice, Notice, Origin,
-    PeopleNotice, Program, Sentence, SessionEvent, UserSummary, sentence,
+    AlertRules, Arrival, Chat, DeviceNotice, Invitation, Lifetime, MemberSummary, MembershipNotice, Notice,
+    Origin, PeopleNotice, Program, Sentence, SessionEvent, UserSummary, sentence,
 };
 use decury_tracker::protocol::figures::Figures;
 
@@ -22,6 +22,7 @@ use super::lists::{faults_listed, groups_listed, held_listed, members_listed, sp
 use super::model::Model;
 use super::nearby_lines::NearbyLines;
 use super::sleep_summary::AbsenceSummary;
+use super::turns::Turns;
 
 /// The settings of a front end for people.
 #[derive(Clone, Debug)]
@@ -63,6 +64,7 @@ pub(super) struct StatusLines {
     leaving: BTreeSet<(GroupName, UserName)>,
     /// The members who have quit, of which no line has told.
     quit: BTreeSet<(GroupName, UserName)>,
+    turns: Turns,
     /// The summary of a pause of this node, while its consequences are not complete.
     absence: Option<AbsenceSummary>,
     standing: StandingNotices,
@@ -78,6 +80,7 @@ impl StatusLines {
             members: BTreeMap::new(),
             leaving: BTreeSet::new(),
             quit: BTreeSet::new(),
+            turns: Turns::default(),
             absence: None,
             standing: StandingNotices::default(),
         }
@@ -93,6 +96,7 @@ impl StatusLines {
         if self.absence.is_none() {
             self.absence = AbsenceSummary::begin(event, model);
         }
+        let is_turn = self.turns.covers(event, |group| self.members.contains_key(&group));
         self.follow_members(event);
         if let SessionEvent::Notice { notice: Notice::MemberLeft { group, user }, .. } = *event {
             self.leaving.insert((group, user));
@@ -108,7 +112,7 @@ impl StatusLines {
         self.leaving.retain(is_in_view);
         model.apply(event);
         self.standing.apply(at, event, event.re().is_some());
-        if self.absence.as_mut().is_some_and(|absence| absence.covers(event)) {
+        if self.absence.as_mut().is_some_and(|absence| absence.covers(event)) || is_turn {
             return (None, None);
         }
         if let SessionEvent::Notice { notice: Notice::Alerts { of, chat }, .. } = event {
@@ -139,6 +143,14 @@ impl StatusLines {
             }
             SessionEvent::Notice { notice: Notice::MemberLeft { group, user }, .. } => {
                 self.quit.remove(&(*group, *user));
+            }
+            // They are not missing, but with the user's other computer.
+            SessionEvent::Notice {
+                notice: Notice::Device(DeviceNotice::Following(group, users)), ..
+            } => {
+                if let Some(missing) = self.following.get_mut(group) {
+                    missing.retain(|member| !users.contains(&member.name));
+                }
             }
             // One who is invited again joins like a newcomer.
             SessionEvent::Notice { notice: Notice::People(PeopleNotice::Removed(group, user)), .. } => {

@@ -216,10 +216,16 @@ impl Core {
         }
     }
 
-    /// Returns the users who are in a group with another computer of this user.
+    /// Returns the users who are in a group with another computer of this user, or between two of her computers.
     pub(crate) fn company_elsewhere(&self, group: GroupName) -> impl Iterator<Item = UserKey> {
         let id = self.rosters.id(group);
-        self.devices.nodes.values().filter_map(move |own| own.company(id?)).flatten().copied()
+        let mut reported =
+            self.devices.nodes.values().filter_map(move |own| own.company(id?)).flatten().peekable();
+        let is_between = reported.peek().is_none()
+            && self.turns.is_moving(group)
+            && self.view(group).is_none_or(|view| view.members.len() == 1);
+        let between = if is_between { self.turns.company(group) } else { &[] };
+        reported.chain(between).copied()
     }
 
     pub(crate) fn names_elsewhere(&self, group: GroupName) -> BTreeSet<UserName> {

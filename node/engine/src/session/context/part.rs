@@ -126,6 +126,8 @@ pub(crate) enum Effect {
     ShareFloors(GroupName),
     /// This node must leave a group's view for a moment: for another computer of the user, or to be rid of a shunned member.
     StepAside(GroupName),
+    /// That other computer has the place now, so this node can enter the group again.
+    StepBack(GroupName),
     /// This note must reach the user with this login name and key, by whichever route comes first.
     Announce(Login, UserKey, Box<Note>),
     /// This note may go to the mailbox of the user with this login name and key. It is lost if no tracker takes it now.

@@ -3,7 +3,8 @@
 //! Ann's desktop is in the view with Bob, and she writes on her laptop:
 //!
 //! 1. The laptop saves the line as waiting, and sends `PlaceWanted`.
-//! 2. The desktop lets its own lines be delivered, leaves the view, and stays out for a few seconds (`groups/aside.rs`).
+//! 2. The desktop lets its own lines reach the members, and leaves the view. It stays out of the group until the laptop is in, but for a
+//!    few seconds at most (`groups/aside.rs`).
 //! 3. The laptop's view merges with Bob's, as it would after a partition.
 //! 4. The laptop catches up, and sends the line. It keeps the place for a while, and the desktop's lines wait meanwhile.
 //!
@@ -16,14 +17,17 @@ use std::time::Duration;
 use decury::base::id::{GroupId, GroupName, Incarnation};
 use decury::base::member::NodeContact;
 use decury::base::time::Instant;
+use decury::identity::UserKey;
 use decury_model::payload::device::DeviceNote;
 
-use super::{Core, Effect, SessionPhase};
+use super::{Core, Effect, GroupState, SessionPhase};
 
 /// The time for which a line waits for the place.
 const COMES_WITHIN: Duration = Duration::from_secs(10);
 /// How often it waits that long again, because a third computer has got the place in between.
 const OVERTAKEN_MAX: u8 = 4;
+/// The time for which the holder waits for the receipts of its lines. They would not reach it afterwards.
+const CONFIRMED_WITHIN: Duration = Duration::from_millis(500);
 /// The time for which a computer keeps the place that it has asked for.
 const KEPT_FOR: Duration = Duration::from_secs(5);
 /// The time for which it does not ask again after the place has not come.
@@ -35,16 +39,28 @@ const MEETS_WITHIN: Duration = Duration::from_secs(2);
 pub(crate) struct Turns {
     /// Each turn with its end.
     of: BTreeMap<GroupName, (Turn, Instant)>,
-    /// The groups in which another computer wants the place, each with the time at which it gives up.
-    wanted: BTreeMap<GroupName, Instant>,
+    /// The groups in which another computer wants the place.
+    wanted: BTreeMap<GroupName, Wish>,
     /// The groups in which something that the user has written waits for the place.
     claimed: BTreeSet<GroupName>,
+    /// The other users in the view whose place is on its way.
+    company: BTreeMap<GroupName, Vec<UserKey>>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Wish {
+    by: Incarnation,
+    at: Instant,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Turn {
     /// The place is on its way to another computer, or it is too early to ask for it. Lines wait until there is a holder to ask.
     Passing,
+    /// The same, while this computer stands aside for that one.
+    Given {
+        to: Incarnation,
+    },
     /// This computer has asked the holder. So many others have had the place since it first asked.
     Asking {
         holder: Incarnation,
@@ -67,7 +83,16 @@ impl Turns {
 
     /// Whether the lines for a group wait for the place.
     pub(crate) fn delays(&self, group: GroupName) -> bool {
-        self.claimed.contains(&group) || matches!(self.get(group), Some(Turn::Passing | Turn::Asking { .. }))
+        self.claimed.contains(&group) || self.is_moving(group)
+    }
+
+    pub(crate) fn is_moving(&self, group: GroupName) -> bool {
+        matches!(self.get(group), Some(Turn::Passing | Turn::Given { .. } | Turn::Asking { .. }))
+    }
+
+    /// Returns the users who were with the holder when the place began to move.
+    pub(super) fn company(&self, group: GroupName) -> &[UserKey] {
+        self.company.get(&group).map_or(&[], Vec::as_slice)
     }
 
     pub(crate) fn is_claimed(&self, group: GroupName) -> bool {
@@ -78,8 +103,12 @@ impl Turns {
         !self.claimed.is_empty()
     }
 
-    pub(crate) fn deadline(&self) -> Option<Instant> {
-        self.of.values().map(|(_, until)| until).chain(self.wanted.values()).min().copied()
+    pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
+        let next_step = |wish: &Wish| match wish.at + CONFIRMED_WITHIN {
+            at if at > now => at,
+            _ => wish.at + COMES_WITHIN,
+        };
+        self.of.values().map(|(_, until)| *until).chain(self.wanted.values().map(next_step)).min()
     }
 }
 
@@ -102,12 +131,12 @@ impl Core {
         let has_company = self.endpoint.has_company(group);
         match turn {
             Some(Turn::Keeping) => return false,
-            // The holder lets its lines run out, so that it can step aside.
+            // The holder writes nothing more, so that it can step aside.
             _ if self.turns.wanted.contains_key(&group) => return true,
             Some(Turn::Paused) => return false,
             Some(Turn::Asking { .. }) if has_company => return true,
             _ if has_company => return false,
-            Some(Turn::Passing | Turn::Asking { .. }) | None => {}
+            Some(Turn::Passing | Turn::Given { .. } | Turn::Asking { .. }) | None => {}
         }
         let Some(holder) = self.holder(group) else { return turn.is_some() };
         let (node, met_at) = (holder.node.incarnation, holder.met_at);
@@ -143,18 +172,24 @@ impl Core {
             // If the note is lost, the deadline ends the wait.
             _ = self.send_private(&own, DeviceNote::PlaceWanted(id).encode());
         }
+        self.begin_move(group, turn);
+    }
+
+    fn begin_move(&mut self, group: GroupName, turn: Turn) {
+        let here = self.members(group, |member| member.is_here).map(|(key, _)| key);
+        let company = Vec::from_iter(here.chain(self.company_elsewhere(group)));
+        self.turns.company.insert(group, company);
         self.turns.of.insert(group, (turn, self.now + COMES_WITHIN));
     }
 
-    pub(crate) fn handle_place_wanted(&mut self, id: GroupId) {
+    pub(crate) fn handle_place_wanted(&mut self, by: Incarnation, id: GroupId) {
         let Some(group) = self.rosters.with_id(id) else { return };
-        let until = self.now + COMES_WITHIN;
         if self.would_yield(group, None) {
-            self.turns.wanted.insert(group, until);
+            self.turns.wanted.insert(group, Wish { by, at: self.now });
         } else if !self.endpoint.has_company(group)
             && self.turns.get(group).is_none_or(|it| it == Turn::Passing)
         {
-            self.turns.of.insert(group, (Turn::Passing, until));
+            self.begin_move(group, Turn::Passing);
         }
     }
 
@@ -173,12 +208,17 @@ impl Core {
     }
 
     /// Takes the next step of any turn. Returns false if there is none.
-    pub(crate) fn advance_turns(&mut self) -> bool {
-        let Turns { of, wanted, claimed } = &self.turns;
-        let groups = BTreeSet::from_iter(of.keys().chain(wanted.keys()).chain(claimed).copied());
-        groups
-            .into_iter()
-            .any(|group| self.advance_turn(group) || self.give_place(group) || self.release_lines(group))
+    ///
+    /// `is_confirmed` says whether the members of a group's view have all that the user has written there.
+    pub(crate) fn advance_turns(&mut self, is_confirmed: impl Fn(&Core, GroupName) -> bool) -> bool {
+        let Turns { of, wanted, claimed, .. } = &self.turns;
+        for group in BTreeSet::from_iter(of.keys().chain(wanted.keys()).chain(claimed).copied()) {
+            if self.advance_turn(group) || self.give_place(group, &is_confirmed) || self.release_lines(group)
+            {
+                return true;
+            }
+        }
+        false
     }
 
     fn advance_turn(&mut self, group: GroupName) -> bool {
@@ -191,12 +231,23 @@ impl Core {
                 Some((Turn::Keeping, self.now + KEPT_FOR))
             }
             Turn::Asking { .. } if is_over => Some((Turn::Paused, self.now + PAUSE)),
-            Turn::Passing if has_place => None,
+            Turn::Passing | Turn::Given { .. } if has_place => None,
+            Turn::Given { to }
+                if self.holder(group).is_some_and(|it| it.node.incarnation == to)
+                    && self.stands_aside(group) =>
+            {
+                self.push(Effect::StepBack(group));
+                Some((Turn::Passing, until))
+            }
             _ if is_over => None,
             _ => return false,
         };
         self.turns.of.remove(&group);
         self.turns.of.extend(next.map(|next| (group, next)));
+        if !self.turns.is_moving(group) {
+            self.turns.company.remove(&group);
+            self.timeline.note_change();
+        }
         if is_over {
             // This node may have to give way now.
             self.push(Effect::ShareFacts);
@@ -204,19 +255,24 @@ impl Core {
         true
     }
 
+    fn stands_aside(&self, group: GroupName) -> bool {
+        matches!(self.groups.get(group), Some(GroupState::Asking(_)))
+    }
+
     /// Steps aside for a computer that wants the place, once nothing stands against that.
-    fn give_place(&mut self, group: GroupName) -> bool {
-        let Some(&until) = self.turns.wanted.get(&group) else { return false };
+    fn give_place(&mut self, group: GroupName, is_confirmed: impl Fn(&Core, GroupName) -> bool) -> bool {
+        let Some(&Wish { by, at }) = self.turns.wanted.get(&group) else { return false };
         let is_running = matches!(self.phase, SessionPhase::Running);
-        if until <= self.now || !is_running || !self.would_yield(group, None) {
+        if at + COMES_WITHIN <= self.now || !is_running || !self.would_yield(group, None) {
             self.turns.wanted.remove(&group);
             return true;
         }
-        if self.turns.has_turn(group) || self.awaits_delivery(group) {
+        let awaits_receipts = self.now < at + CONFIRMED_WITHIN && !is_confirmed(self, group);
+        if self.turns.has_turn(group) || self.awaits_delivery(group) || awaits_receipts {
             return false;
         }
         self.turns.wanted.remove(&group);
-        self.turns.of.insert(group, (Turn::Passing, self.now + COMES_WITHIN));
+        self.begin_move(group, Turn::Given { to: by });
         self.push(Effect::StepAside(group));
         true
     }

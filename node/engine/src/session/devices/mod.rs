@@ -319,7 +319,7 @@ impl Part for Devices {
         let split = self.given_up.iter().filter(|(group, _)| is_split(core, **group));
         let merge = split.filter_map(|(_, former)| former.stays_until).min();
         let merge = merge.map(|at| Wakeup { at, reason: "session: let a split group merge" });
-        let turn = core.turns.deadline().map(|at| Wakeup { at, reason: "session: end a turn" });
+        let turn = core.turns.deadline(core.now).map(|at| Wakeup { at, reason: "session: end a turn" });
         Wakeup::earliest(merge, turn)
     }
 

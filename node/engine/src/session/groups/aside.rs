@@ -25,7 +25,7 @@ impl Groups {
         }
     }
 
-    pub(super) fn end_aside(&mut self, core: &mut Core, group: GroupName) {
+    pub(crate) fn end_aside(&mut self, core: &mut Core, group: GroupName) {
         self.aside_until.remove(&group);
         if let Some(&GroupState::Asking(intent)) = core.groups.get(group) {
             self.join(core, group, intent);

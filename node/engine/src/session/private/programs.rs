@@ -4,7 +4,7 @@
 //! Its node drops repetitions, and confirms a message when the program has taken the event.
 
 use bytes::Bytes;
-use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
+use decury::base::id::{Incarnation, MessageId, UserName};
 use decury::endpoint::DirectKind;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::{self, private_codec};
@@ -58,13 +58,7 @@ fn plain_text(message: &PrivateMessage) -> Option<Bytes> {
 impl PrivateMessages {
     /// Lets the messages to a program in reach wait for a common group. It may be in one with another computer of the user.
     pub(super) fn await_group(&mut self, core: &mut Core, to: UserName) {
-        let is_shared = |group: &GroupName| {
-            let is_listed =
-                core.people.key(to).is_some_and(|key| core.member(*group, key).belonging.is_listed());
-            // While the place passes, no computer of the user is with the program.
-            core.names_elsewhere(*group).contains(&to) || (is_listed && core.turns.delays(*group))
-        };
-        let shared = core.rosters.groups().find(is_shared);
+        let shared = core.rosters.groups().find(|group| core.names_elsewhere(*group).contains(&to));
         if shared.is_some_and(|group| core.claim_place(group)) {
             return self.queues.set_stage(to, QueueStage::Full { again: core.now + AGAIN_AFTER });
         }

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
-use decury::endpoint::ViewInfo;
+use decury::endpoint::{Spread, ViewInfo};
 use decury::machine::Wakeup;
 use decury_model::messages::rows::{MessageRange, Receipt};
 use decury_model::{Chat, Notice};
@@ -97,6 +97,13 @@ impl Receipts {
                 core.notice(None, Notice::OnlyHere { group });
             }
         }
+    }
+
+    /// Whether all members of a group's view have what the user has written in it.
+    pub(crate) fn is_confirmed(&self, core: &Core, group: GroupName) -> bool {
+        let Some(written) = self.views.get(&group).and_then(|view| view.written) else { return true };
+        let last = MessageId { sender: written.sender, count: written.last };
+        core.endpoint.spread(group, last).into_iter().all(|(_, spread)| spread == Spread::Delivered)
     }
 
     /// Records what has changed.

@@ -45,7 +45,7 @@ impl Session {
                 self.private.handle_receipt(core, by, id);
             }
             DeviceNote::Yields(yields) => core.devices.note_yields(node, yields),
-            DeviceNote::PlaceWanted(id) => core.handle_place_wanted(id),
+            DeviceNote::PlaceWanted(id) => core.handle_place_wanted(node, id),
             DeviceNote::People(facts) => {
                 core.update_people(|people| facts.into_iter().for_each(|it| people.adopt(it)))
             }
@@ -90,6 +90,9 @@ impl Session {
         let mut unshared = Vec::from_iter(visitors.map(|user| format!("your visitor {}", names.name(user))));
         if self.files.room().opened > 0 {
             unshared.push("the files that you have opened".to_owned());
+        }
+        if self.files.room().stray > 0 {
+            unshared.push("the files without a message".to_owned());
         }
         for (chat, highest) in core.sort_times.conversations() {
             let is_erased = core.intake.erasures.get(&chat).is_some_and(|it| it.dates.sort_time >= highest);

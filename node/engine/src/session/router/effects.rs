@@ -202,9 +202,11 @@ impl Session {
             Effect::ShareFloors(group) => self.sync.share_floors(core, group),
             Effect::ShareSubscribers => self.devices.share_subscribers(core),
             Effect::StepAside(group) => {
+                self.receipts.look(core, &self.keeper);
                 self.groups.step_aside(core, group);
                 self.devices.look(core);
             }
+            Effect::StepBack(group) => self.groups.end_aside(core, group),
             Effect::Follow(group, order) => self.groups.follow(core, group, order),
             Effect::Rekeyed(group) => {
                 self.facts.limit_roster(core, group);

@@ -22,7 +22,7 @@ impl Session {
             self.deliver(message);
             return true;
         }
-        if self.core.advance_turns() {
+        if self.core.advance_turns(|core, group| self.receipts.is_confirmed(core, group)) {
             return true;
         }
         if matches!(self.core.phase, SessionPhase::Finishing { .. }) && self.end_questions() {

@@ -161,7 +161,12 @@ pub(super) fn in_reach(core: &Core, announced: &BTreeSet<UserName>) -> BTreeMap<
         let users =
             users.filter(|user| core.people.key(*user).is_some() && core.people.current_name(*user) == *user);
         for chat in shared.map(Chat::Group).chain(users.map(Chat::User)) {
-            peers.insert((chat, own.node.incarnation), Peer::new(core.now, own.node.clone(), core.me, None));
+            let mut peer = Peer::new(core.now, own.node.clone(), core.me, None);
+            // What was written while this node stood aside is new to the user, and no part of the past.
+            if chat.group().is_some_and(|group| core.turns.is_moving(group)) {
+                peer.fresh = Some(News { from: core.sort_times.highest_in(chat), is_live: true });
+            }
+            peers.insert((chat, own.node.incarnation), peer);
         }
     }
     peers

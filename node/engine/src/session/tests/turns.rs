@@ -245,3 +245,48 @@ fn a_kill_or_a_cut_at_any_step_loses_no_line_and_doubles_none() {
         assert_eq!(members(&world, BOB), 3, "{after} {is_laptop} {is_cut}");
     }
 }
+
+#[test]
+fn the_former_holder_shows_the_line_as_new_and_no_one_as_away() {
+    let (mut world, laptop) = with_laptop();
+    let written = world.type_line(laptop, "one");
+    while !world.nodes[laptop].events.iter().any(|event| answered(event) == Some(written)) {
+        world.pass(MILLISECOND);
+        for node in [ANN, laptop] {
+            assert_eq!(world.nodes[node].session.core.away(group("camp")), []);
+        }
+    }
+    world.answer(BOB, "two");
+    world.pass(SECOND / 2);
+    let is_fresh = |event: &&SessionEvent| matches!(event, SessionEvent::Message(it) if it.origin == Origin::Synced { is_fresh: true });
+    assert_eq!(world.nodes[ANN].events.iter().filter(is_fresh).count(), 2);
+}
+
+#[test]
+fn the_holders_last_line_gets_its_ticks() {
+    let (mut world, laptop) = with_laptop();
+    world.type_line(laptop, "mine");
+    let SessionEvent::Sent { id, .. } = run(&mut world, ANN, "just before") else { panic!() };
+    let receipts = world.nodes[ANN].store.receipts(id);
+    let delivered =
+        receipts.values().filter(|receipt| **receipt == decury_model::messages::rows::Receipt::Delivered);
+    assert_eq!(delivered.count(), 2, "{receipts:?}");
+}
+
+#[test]
+fn a_laptop_that_has_only_just_started_gets_the_place_at_once() {
+    let (mut world, laptop) = with_laptop();
+    stop(&mut world, laptop);
+    // It asks Bob to let it in, before it hears of the desktop.
+    world.peers = vec![address(BOB), address(ANN)];
+    let laptop = world.nodes.len();
+    world.blocked = [(ANN, laptop)].into();
+    world.restart(laptop - 1);
+    world.pass(20 * MILLISECOND);
+    world.blocked.clear();
+    world.wait(laptop, |event| is_notice(event, "following"));
+    let first = wait_of(&mut world, laptop, "hello");
+    assert!(first < SECOND / 2, "{first:?}");
+    world.pass(SECOND);
+    assert_eq!(world.bot().live_texts(), ["hello"]);
+}
