@@ -94,7 +94,8 @@ impl Membership {
         let Some(view) = self.view.clone() else { return };
         let me = self.me.id.incarnation;
         let leads_view = self.view_leader(cx) == Some(me);
-        let over_all = self.foreign_leader(cx, &view);
+        let leaders = self.foreign_leaders(cx, &view);
+        let over_all = leaders.first().copied();
         let is_leader_new = self.standoff.leader != over_all;
         if is_leader_new {
             self.standoff.leader = over_all;
@@ -102,9 +103,7 @@ impl Membership {
             self.request_at = cx.now;
             self.end_standoff(cx.now, cx.mesh);
         }
-        if let Some(leader) = over_all {
-            self.ask_for_merge(cx, leader);
-        }
+        self.ask_for_merge(cx, &leaders);
         self.refuse_some(cx, &view, leads_view);
         self.report_full_view(cx, &view);
         self.report_exclusions(cx, &view);
@@ -222,24 +221,33 @@ impl Membership {
 
     /// Repeatedly asks the leader of another view to merge, on behalf of all members of this view.
     ///
-    /// The leader takes in only complete views, and may not know all members.
-    fn ask_for_merge(&mut self, cx: &Context<'_>, leader: Incarnation) {
+    /// The leader takes in only complete views, and may not know all members. It may not reach all either, while the leader
+    /// of a later view does. So in a standoff, those are asked too.
+    fn ask_for_merge(&mut self, cx: &Context<'_>, leaders: &[Incarnation]) {
+        let Some(&first) = leaders.first() else { return };
         if cx.now >= self.request_at {
-            let is_patient = self.standoff.has_begun(cx.now, cx.mesh) && cx.mesh.rests_with(leader);
+            let is_standoff = self.standoff.has_begun(cx.now, cx.mesh);
+            let is_patient = is_standoff && cx.mesh.rests_with(first);
             let pause =
                 if is_patient { standoff::REQUEST_REPEAT } else { cx.mesh.repeat_after(REQUEST_REPEAT) };
             self.request_at = cx.now + pause;
-            let view = self.view.clone();
-            for member in view.iter().flat_map(|view| &view.members) {
-                self.post(leader, Frame::Join(Box::new(JoinRequest { member: member.clone() })));
+            for &leader in if is_standoff { leaders } else { &leaders[..1] } {
+                self.request_merge(cx, leader);
             }
-            // The leader must know this member's view, and may not have known this member until now.
-            if !self.knows(leader) {
-                self.add_contact(cx.now, leader, &Addresses::new());
-            }
-            self.beacons.insert(leader);
         }
         self.check_by(self.request_at, "membership: repeat a request to merge");
+    }
+
+    fn request_merge(&mut self, cx: &Context<'_>, leader: Incarnation) {
+        let view = self.view.clone();
+        for member in view.iter().flat_map(|view| &view.members) {
+            self.post(leader, Frame::Join(Box::new(JoinRequest { member: member.clone() })));
+        }
+        // The leader must know this member's view, and may not have known this member until now.
+        if !self.knows(leader) {
+            self.add_contact(cx.now, leader, &Addresses::new());
+        }
+        self.beacons.insert(leader);
     }
 
     fn refuse_some(&mut self, cx: &Context<'_>, view: &View, leads: bool) {

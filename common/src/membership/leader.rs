@@ -23,18 +23,18 @@ impl Membership {
     /// Whether this node leads its view and all others in reach.
     pub(super) fn leads_all(&self, cx: &Context<'_>) -> bool {
         let Some(view) = &self.view else { return false };
-        self.view_leader(cx) == Some(self.me.id.incarnation) && self.foreign_leader(cx, view).is_none()
+        self.view_leader(cx) == Some(self.me.id.incarnation) && self.foreign_leaders(cx, view).is_empty()
     }
 
-    /// Returns the node that leads all views in reach, unless that is one of this view.
+    /// Returns the first member of each view that would merge with this one and has a lower id, in the order of those ids.
     ///
-    /// It is the first member of the view with the lowest id, among the views that would merge.
-    pub(super) fn foreign_leader(&self, cx: &Context<'_>, view: &View) -> Option<Incarnation> {
+    /// The first one leads all views in reach. If there is none, a member of this view does.
+    pub(super) fn foreign_leaders(&self, cx: &Context<'_>, view: &View) -> Vec<Incarnation> {
         let mut foreign = self.roster.foreign(cx.now, cx.mesh, view);
         foreign.retain(|_, other| !other.nodes.values().any(|&node| self.is_beside_outdated(cx, node)));
         let size = usize::from(self.beacon().members);
         let merging = self.roster.merging(view.id, size, &foreign);
-        let first = merging.into_iter().min().filter(|&first| first < view.id)?;
-        foreign.get(&first)?.nodes.values().next().copied()
+        let lower = foreign.range(..view.id).filter(|(id, _)| merging.contains(id));
+        lower.filter_map(|(_, other)| other.nodes.values().next().copied()).collect()
     }
 }

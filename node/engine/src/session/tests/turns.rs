@@ -216,6 +216,16 @@ fn a_laptop_that_reaches_the_members_only_through_the_desktop_gets_its_line_to_t
 }
 
 #[test]
+fn the_place_goes_back_if_the_laptop_cannot_get_in() {
+    let (mut world, laptop) = with_laptop();
+    world.blocked = [(BOB, laptop), (laptop, BOT)].into();
+    run(&mut world, laptop, "from the hotel");
+    world.pass(30 * SECOND);
+    assert_eq!(stored(&mut world, BOB, "#camp"), ["from the hotel"]);
+    assert_eq!([BOB, ANN].map(|node| members(&world, node)), [3, 3]);
+}
+
+#[test]
 #[ignore = "slow: .ci/run"]
 fn a_kill_or_a_cut_at_any_step_loses_no_line_and_doubles_none() {
     for (after, is_laptop, is_cut) in (0..28).map(|case| (case / 4, case % 2 == 0, case % 4 < 2)) {
