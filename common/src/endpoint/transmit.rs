@@ -83,6 +83,13 @@ impl Endpoint {
                 group.heartbeat(node);
             }
         }
+        // A resting node asks until it knows this one's state, even if this one has no use for it.
+        if heartbeat.has_groups && self.mesh.rests() {
+            for group in self.groups.values_mut().filter(|group| !group.knows(node) && group.has_heard(node))
+            {
+                group.heartbeat(node);
+            }
+        }
         if heartbeat.has_groups {
             self.conversations.heartbeat(node, rtt);
         }

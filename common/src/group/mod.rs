@@ -520,7 +520,12 @@ impl Group {
         self.membership.knows(node)
     }
 
-    /// Whether such a node has also proven that it knows the key, if there is one.
+    /// Whether a node has shown its state in this group.
+    pub(crate) fn has_heard(&self, node: Incarnation) -> bool {
+        self.membership.has_heard(node)
+    }
+
+    /// Whether a relevant node has also proven that it knows the key, if there is one.
     pub(crate) fn may_take_part(&self, node: Incarnation) -> bool {
         self.membership.may_take_part(node)
     }

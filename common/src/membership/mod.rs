@@ -345,6 +345,11 @@ impl Membership {
         self.peers.contains(&node)
     }
 
+    /// Whether a beacon of this node is known.
+    pub(crate) fn has_heard(&self, node: Incarnation) -> bool {
+        self.roster.node(node).is_some()
+    }
+
     /// Returns the nodes that are relevant to this group.
     pub fn peers(&self) -> impl Iterator<Item = Incarnation> + '_ {
         self.peers.iter().copied()
