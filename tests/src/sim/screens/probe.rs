@@ -21,6 +21,7 @@ const STARTS_WITHIN: Duration = Duration::from_secs(2);
 const ROUNDS: usize = 10;
 
 /// A copy of a node without a network.
+#[derive(Clone)]
 pub(super) struct Probe {
     pub(super) rig: Rig,
     pub(super) screens: Vec<Screen>,
@@ -41,8 +42,13 @@ impl Probe {
             .iter()
             .map(|it| Some(Position { chat: it.chat, around: None, reach: 300 }));
         let positions: Vec<_> = self.screens.iter().map(|screen| screen.position).chain(whole).collect();
+        // Reading takes time, in which a deadline of the session may pass. So the open screens follow for as long.
+        let mut twin = self.clone();
         let fresh = self.open(&positions)?;
-        for (followed, fresh) in followed.iter().zip(&fresh) {
+        while twin.now < self.now {
+            twin.refresh();
+        }
+        for (followed, fresh) in twin.scenes().iter().zip(&fresh) {
             same("screens follow", &followed.items, &fresh.items)?;
             same("screens follow", &followed.conversations, &fresh.conversations)?;
             same("screens follow", &[followed], &[fresh])?;
@@ -89,18 +95,23 @@ impl Probe {
         self.settle()
     }
 
-    /// Lets store and screens work until nothing changes. Returns the scenes without their unread markers.
+    /// Lets store and screens work until nothing changes, and returns the scenes.
     fn settle(&mut self) -> Result<Vec<Scene>, (&'static str, String)> {
         for round in 0..ROUNDS {
             if !self.refresh() && round > 0 {
-                let mut scenes: Vec<Scene> = self.screens.iter().map(|screen| screen.scene.clone()).collect();
-                for scene in &mut scenes {
-                    scene.items.retain(|item| item.key != Key::Unread);
-                }
-                return Ok(scenes);
+                return Ok(self.scenes());
             }
         }
         Err(("screens follow", "the screens never come to rest".to_owned()))
+    }
+
+    /// Returns the scenes without their unread markers.
+    fn scenes(&self) -> Vec<Scene> {
+        let mut scenes: Vec<Scene> = self.screens.iter().map(|screen| screen.scene.clone()).collect();
+        for scene in &mut scenes {
+            scene.items.retain(|item| item.key != Key::Unread);
+        }
+        scenes
     }
 
     /// Returns whether anything has happened.
