@@ -81,6 +81,9 @@ impl Endpoint {
         } else {
             self.rules.held.remove(&group);
         }
+        if let Some(group) = self.group_mut(group) {
+            group.hold_events(is_on);
+        }
     }
 
     /// Returns the node of a shunned user that has tried to enter a group with the last datagram.

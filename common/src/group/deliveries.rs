@@ -35,6 +35,8 @@ pub(super) struct Deliveries {
     pub(super) is_newcomer: bool,
     /// Whether the older messages that a newcomer does not get count as a gap. The messenger promises no more than the last.
     pub(super) reports_older: bool,
+    /// Whether the application puts off reading. What is ready then counts as waiting.
+    pub(super) is_held: bool,
     ready: Unread,
     /// Items that wait behind the history that is being caught up.
     waiting: VecDeque<Item>,
@@ -80,6 +82,7 @@ impl Deliveries {
             has_unshared: false,
             is_newcomer: false,
             reports_older: false,
+            is_held: false,
             ready: Unread::default(),
             waiting: VecDeque::new(),
             waiting_size: 0,
@@ -105,7 +108,7 @@ impl Deliveries {
     /// The backlog ends with the view's own event. So an application that has not begun to read confirms nothing.
     pub(super) fn deferred(&self) -> usize {
         match self.backlog {
-            0 => self.waiting_size,
+            0 if !self.is_held => self.waiting_size,
             backlog => self.size().saturating_sub(backlog),
         }
     }

@@ -292,6 +292,15 @@ impl Group {
         }
         item
     }
+
+    /// Sets whether the application puts off reading, so that the acknowledgements do not say that it has the messages.
+    pub(crate) fn hold_events(&mut self, is_on: bool) {
+        self.deliveries.is_held = is_on;
+        if let Some(live) = &mut self.live {
+            live.multicast.set_deferred(self.now, self.deliveries.deferred() as u64);
+        }
+    }
+
     /// Returns how much waits for the application, in fragments.
     pub fn unread(&self) -> usize {
         self.deliveries.size()
