@@ -224,6 +224,12 @@ impl Core {
         self.groups_of(key).next().is_some()
     }
 
+    /// Whether any group lists a user, whom this computer may never have met.
+    pub(crate) fn is_listed_anywhere(&self, user: UserName) -> bool {
+        let mut entries = self.rosters.groups().flat_map(|group| self.rosters.entries(group));
+        entries.any(|(key, entry)| self.people.name_of(entry.name, key) == user && self.shares_a_group(key))
+    }
+
     /// Returns the users who are in a group with this key, or were until it was retired just now.
     pub(crate) fn companions(&self, key: UserKey) -> BTreeSet<UserKey> {
         let shared =

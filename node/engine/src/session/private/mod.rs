@@ -310,7 +310,7 @@ impl PrivateMessages {
             Whereabouts::OutOfReach(None, Silent)
             | Whereabouts::Unknown(QuestionFailure::Refused(TrackerRefusal::Away)) => not_here(to),
             Whereabouts::Unknown(QuestionFailure::Refused(TrackerRefusal::NoSuchUser)) => {
-                if core.keeps_unsent() && !core.seen().contains(&to) {
+                if core.keeps_unsent() && !core.seen().contains(&to) && !core.is_listed_anywhere(to) {
                     self.drop_misaddressed(core, to);
                 }
                 not_found(core, to)
