@@ -20,6 +20,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             GroupEvent::Request(request) if request.text() == "uptime?" => {
                 group.answer(&request, format!("{} s", started.elapsed().as_secs())).wait()?;
             }
+            GroupEvent::Request(request) => group.decline(&request, "only `uptime?` has an answer").wait()?,
             // This loop must go on answering, because the others ask at the same moment.
             GroupEvent::View(_) => {
                 let group = group.clone();

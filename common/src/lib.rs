@@ -61,6 +61,9 @@ pub use identity::{GroupKey, UserKey, UserSecret};
 pub use io::random_bytes;
 pub use machine::{Machine, Transmit, Wakeup};
 #[cfg(feature = "io")]
+#[doc(hidden)]
+pub use node::rig;
+#[cfg(feature = "io")]
 pub use node::{
     Call, Direct, DirectoryError, DirectoryProblem, Error, GivenUp, Group, GroupError, GroupEvent,
     GroupOptions, Node, NodeBuilder, Replica, ReplicaError, ReplicaOptions, Request, TimedOut, TrySendError,

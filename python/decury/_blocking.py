@@ -4,7 +4,7 @@ import contextlib
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, origin_of, to_bytes
+from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, origin_of, to_bytes, to_reason
 from ._lifetime import HURRIED
 from ._replica import BaseReplica, S, StateComparison, encode, unsigned
 from .errors import Closed, Timeout
@@ -42,9 +42,9 @@ class Group(BaseGroup):
     def ask(self, member: str, data: Payload, timeout: float | None = 10) -> bytes:
         """Sends a request to one member of the current view, which gets it as `Request`. Returns its answer.
 
-        It raises `NoSuchMember` with the first view without that member, and `Timeout` after `timeout` seconds. The
-        member may have read the request then, which is never repeated. Two members who ask each other from their
-        loops over the events read nothing meanwhile, and wait until the timeout. So ask from another thread.
+        It raises `Declined` if the member says no, `NoSuchMember` with the first view without it, and `Timeout` after
+        `timeout` seconds. The request is withdrawn then, but the member may have read it. Two members who ask each other
+        from their loops over the events read nothing meanwhile, and wait until the timeout. So ask from another thread.
         """
         try:
             return self._group.ask(member, to_bytes(data)).wait(timeout)
@@ -54,13 +54,18 @@ class Group(BaseGroup):
     def ask_all(self, data: Payload, timeout: float | None = 10) -> dict[str, bytes | None]:
         """Asks each other member like `ask`, and returns their answers by name.
 
-        It returns when all have answered or are gone, or after `timeout` seconds. Members without an answer have None.
+        It returns when all have answered, declined or gone, or after `timeout` seconds. Members without an answer have
+        None. It raises `Timeout` if the group has not been joined by then.
         """
         return self._group.ask_all(to_bytes(data), timeout).wait(None)
 
     def answer(self, request: Request, data: Payload, timeout: float | None = None) -> None:
-        """Answers a request, with at least one byte. Only the first answer counts, and only if its sender still waits."""
+        """Answers a request with 1 to 65,536 bytes. Another size declines it, and raises. The first answer counts."""
         self._group.answer(origin_of(request), to_bytes(data)).wait(timeout)
+
+    def decline(self, request: Request, reason: str | Exception, timeout: float | None = None) -> None:
+        """Says no to a request. Its sender gets `Declined` with this reason."""
+        self._group.decline(origin_of(request), to_reason(reason)).wait(timeout)
 
     def flush(self, timeout: float | None = None) -> None:
         """Waits until all members that remain hold the messages sent so far."""

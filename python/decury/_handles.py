@@ -1,5 +1,7 @@
 """The calls that never wait, which blocking code and asyncio share."""
 
+import os
+import traceback
 from collections.abc import Sequence
 from typing import Generic, TypeAlias, TypeVar
 
@@ -26,8 +28,14 @@ def all_to_bytes(messages: Sequence[Payload]) -> list[bytes]:
 
 def origin_of(request: Request) -> _native.Origin:
     if not isinstance(request, Request) or not isinstance(request._origin, _native.Origin):
-        raise TypeError("answer takes a Request from the group's events; use send_to for other messages")
+        raise TypeError("only a Request from the group's events has an answer; use send_to for other messages")
     return request._origin
+
+
+def to_reason(reason: object) -> str:
+    text = "".join(traceback.format_exception_only(reason)).strip() if isinstance(reason, Exception) else str(reason)
+    # A handler must be able to pass on any exception, even one about a file name that is not UTF-8.
+    return text.encode(errors="replace").decode()
 
 
 def _texts(argument: str, texts: Sequence[str], example: str) -> list[str]:
@@ -91,6 +99,7 @@ class BaseNode(Generic[G]):
         multicast: bool = False,
         tracker_token: str | None = None,
         advertise: Sequence[str] = (),
+        key_file: str | os.PathLike[str] | None = None,
     ) -> None:
         """Opens the node's socket, and starts its thread.
 
@@ -106,6 +115,7 @@ class BaseNode(Generic[G]):
             multicast: Whether to send by IP multicast to the members that have this option too, and receive it.
             tracker_token: The token of a closed tracker.
             advertise: Where others reach the node, each as "HOST" or "HOST:PORT", in place of the machine's own addresses.
+            key_file: A private file that keeps the user's key, in place of `user_key`. The first start creates it.
         """
         _news.start()
         _check("bind", bind, str, '"0.0.0.0:7401"')
@@ -125,6 +135,7 @@ class BaseNode(Generic[G]):
             multicast,
             tracker_token,
             _texts("advertise", advertise, "192.0.2.1"),
+            None if key_file is None else os.fspath(key_file),
         )
         self._owned = _lifetime.Owned(node)
         _lifetime.watch(self, node)
@@ -190,6 +201,7 @@ class BaseNode(Generic[G]):
             history: The number of last messages that new members get, 100 at most. With 0, merges get none either.
             never_found: Whether to wait for members for ever.
             leave_if_stuck: The seconds without reading after which this member leaves, so that others need not wait.
+                By default it is 10 while a person is in the group.
             voters: The members of which a primary view has more than half.
         """
         _check("key", key, bytes, "secrets.token_bytes(32)")

@@ -91,11 +91,17 @@ def try_at_once() -> _native.Waker | None:
     return caller.waker
 
 
-async def finish(call: "_native.Call[_T]") -> _T:
-    """Returns the call's result. If the task is cancelled first, so is the call."""
+def _expire(woken: "asyncio.Future[None]") -> None:
+    if not woken.done():
+        woken.set_exception(asyncio.TimeoutError())
+
+
+async def finish(call: "_native.Call[_T]", timeout: float | None = None) -> _T:
+    """Returns the call's result. If the task is cancelled or the seconds have passed first, the call is cancelled."""
     try:
         loop = asyncio.get_running_loop()
         caller = _caller(loop)
+        deadline = None if timeout is None else loop.time() + timeout
         # A read must not overtake the commands of other tasks.
         if caller.bell.batch:
             caller.bell.begin_batch()
@@ -105,10 +111,13 @@ async def finish(call: "_native.Call[_T]") -> _T:
         caller.calls += 1
         while (result := call.poll(caller.waker)) is None:
             woken = caller.bell.waiting[caller.number] = loop.create_future()
+            timer = None if deadline is None else loop.call_at(deadline, _expire, woken)
             try:
                 await woken
             finally:
                 del caller.bell.waiting[caller.number]
+                if timer:
+                    timer.cancel()
             caller.calls = 0
     except BaseException:
         call.cancel()

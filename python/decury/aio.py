@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from . import _native
-from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, origin_of, to_bytes
+from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, origin_of, to_bytes, to_reason
 from ._lifetime import HURRIED
 from ._replica import BaseReplica, S, StateComparison, encode, unsigned
 from ._tasks import finish, finish_in_batch, try_at_once
@@ -56,8 +56,8 @@ class Group(BaseGroup):
         super().__init__(node, group)
         self._waiting: dict[object, _Turns] = {}
 
-    async def _in_turn(self, call: "_native.Call[_T]", is_direct: bool = False) -> _T:
-        line = (asyncio.get_running_loop(), is_direct)
+    async def _in_turn(self, call: "_native.Call[_T]") -> _T:
+        line = asyncio.get_running_loop()
         turns = self._waiting.get(line) or self._waiting.setdefault(line, _Turns())
         turns.calls += 1
         try:
@@ -81,32 +81,37 @@ class Group(BaseGroup):
 
     async def send_to(self, member: str, message: Payload) -> None:
         """Sends a message to one member of the current view, which gets it as `Direct`."""
-        await self._in_turn(self._group.send_to(member, to_bytes(message)), is_direct=True)
+        await finish(self._group.send_to(member, to_bytes(message)))
 
     async def ask(self, member: str, data: Payload, timeout: float | None = 10) -> bytes:
         """Sends a request to one member of the current view, which gets it as `Request`. Returns its answer.
 
-        It raises `NoSuchMember` with the first view without that member, and `Timeout` after `timeout` seconds. The
-        member may have read the request then, which is never repeated. Two members who ask each other from their
-        loops over the events read nothing meanwhile, and wait until the timeout. So ask from another task.
+        It raises `Declined` if the member says no, `NoSuchMember` with the first view without it, and `Timeout` after
+        `timeout` seconds. The request is withdrawn then, but the member may have read it. Two members who ask each other
+        from their loops over the events read nothing meanwhile, and wait until the timeout. So ask from another task.
         """
         if timeout is not None and not timeout >= 0:
             raise InvalidArgument(f"a time is a number of seconds from 0 on, not {timeout}")
         try:
-            return await asyncio.wait_for(finish(self._group.ask(member, to_bytes(data))), timeout)
+            return await finish(self._group.ask(member, to_bytes(data)), timeout)
         except asyncio.TimeoutError:
             raise Timeout(f"{member} has not answered within {timeout} s") from None
 
     async def ask_all(self, data: Payload, timeout: float | None = 10) -> dict[str, bytes | None]:
         """Asks each other member like `ask`, and returns their answers by name.
 
-        It returns when all have answered or are gone, or after `timeout` seconds. Members without an answer have None.
+        It returns when all have answered, declined or gone, or after `timeout` seconds. Members without an answer have
+        None. It raises `Timeout` if the group has not been joined by then.
         """
         return await finish(self._group.ask_all(to_bytes(data), timeout))
 
     async def answer(self, request: Request, data: Payload) -> None:
-        """Answers a request, with at least one byte. Only the first answer counts, and only if its sender still waits."""
-        await self._in_turn(self._group.answer(origin_of(request), to_bytes(data)), is_direct=True)
+        """Answers a request with 1 to 65,536 bytes. Another size declines it, and raises. The first answer counts."""
+        await finish(self._group.answer(origin_of(request), to_bytes(data)))
+
+    async def decline(self, request: Request, reason: str | Exception) -> None:
+        """Says no to a request. Its sender gets `Declined` with this reason."""
+        await finish(self._group.decline(origin_of(request), to_reason(reason)))
 
     async def flush(self) -> None:
         """Waits until all members that remain hold the messages sent so far."""

@@ -24,6 +24,6 @@ def reply(to: str, text: str) -> bytes:
 
 
 def read(payload: bytes) -> Line | None:
-    """Returns the text in a message, or None if it is of another kind, such as the offer of a file."""
+    """Returns the text in a message, which may be plain UTF-8, or None for another kind, such as the offer of a file."""
     line = _native.chat_read(payload)
     return None if line is None else Line(*line)

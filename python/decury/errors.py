@@ -21,6 +21,12 @@ class NoSuchMember(Error, LookupError):
     """The receiver is not in the current view, or is gone before it has answered a request."""
 
 
+class Declined(Error):
+    """The member has said no to a request, as a person's messenger always does. `reason` has its words."""
+
+    reason: str
+
+
 class Stuck(Error):
     """The group does not move, because a member does not read its events. That may be this one."""
 

@@ -57,7 +57,7 @@ class Direct(_Content):
 
 @dataclass(frozen=True, slots=True)
 class Request(_Content):
-    """A message to this member alone, whose sender waits for `answer`. That may come later, from any thread or task."""
+    """A message to this member alone, whose sender waits for `answer` or `decline`. That may come later, from any thread or task."""
 
     _origin: object = field(default=None, repr=False, compare=False, kw_only=True)
 

@@ -30,7 +30,9 @@ pub(crate) fn of_node(error: Error) -> PyErr {
 
 pub(crate) fn of_group(error: GroupError) -> PyErr {
     let class = match error {
+        GroupError::Declined { ref reason, .. } => return with_reason(raise("Declined", &error), reason),
         GroupError::Size(_) => "InvalidArgument",
+        GroupError::TimedOut(_) => "Timeout",
         GroupError::NoSuchMember { .. } | GroupError::Unanswered { .. } => "NoSuchMember",
         GroupError::Unread(_) | GroupError::Stuck { .. } => "Stuck",
         GroupError::Refused { .. } | GroupError::Removed { .. } => "Refused",
@@ -56,9 +58,11 @@ pub(crate) fn of_replica(error: ReplicaError) -> PyErr {
         _ => ("Failed", None),
     };
     let exception = raise(class, error);
-    let failure =
-        reason.and_then(|reason| Python::attach(|py| exception.value(py).setattr("reason", reason).err()));
-    failure.unwrap_or(exception)
+    reason.into_iter().fold(exception, with_reason)
+}
+
+fn with_reason(exception: PyErr, reason: &str) -> PyErr {
+    Python::attach(|py| exception.value(py).setattr("reason", reason)).err().unwrap_or(exception)
 }
 
 fn name_of_lack(reason: NoQuorum) -> &'static str {

@@ -1,6 +1,7 @@
 //! The library's `Node` and `Group`. Each method that may wait returns a [`Call`].
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 use std::task::Poll;
 use std::time::Duration;
@@ -58,6 +59,7 @@ impl Node {
         multicast: bool,
         tracker_token: Option<&str>,
         advertise: Vec<String>,
+        key_file: Option<PathBuf>,
     ) -> PyResult<Node> {
         let mut tracker = tracker.map(MeetingOptions::from);
         if let Some(token) = tracker_token {
@@ -72,9 +74,12 @@ impl Node {
         if discover {
             builder = builder.discover();
         }
-        if let Some(key) = user_key {
-            builder = builder.user(UserSecret::from_bytes(&secret(key)?));
-        }
+        builder = match (user_key, key_file) {
+            (Some(_), Some(_)) => return Err(invalid("a node has one key; give it key_file or user_key")),
+            (Some(key), None) => builder.user(UserSecret::from_bytes(&secret(key)?)),
+            (None, Some(path)) => builder.key_file(path),
+            (None, None) => builder,
+        };
         if let Some(seconds) = suspect_after {
             builder = builder.suspect_after(duration(seconds)?);
         }
@@ -218,6 +223,13 @@ impl Group {
     fn answer(&self, origin: &events::Origin, data: PyBackedBytes) -> Call {
         let (group, request) = (self.0.clone(), origin.0.clone());
         Call::new(async move { group.answer(&request, data).await.map(|()| None::<bool>).map_err(of_group) })
+    }
+
+    fn decline(&self, origin: &events::Origin, reason: String) -> Call {
+        let (group, request) = (self.0.clone(), origin.0.clone());
+        Call::new(
+            async move { group.decline(&request, reason).await.map(|()| None::<bool>).map_err(of_group) },
+        )
     }
 
     fn flush(&self) -> Call {

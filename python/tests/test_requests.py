@@ -1,4 +1,5 @@
 import asyncio
+import functools
 import re
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -47,6 +48,63 @@ def test_a_silent_member_times_out_and_one_that_leaves_fails_the_call(start):
         assert of_all.result() == {"bob": b"here", "cid": None}
         with pytest.raises(decury.NoSuchMember, match="may have read"):
             of_cid.result()
+
+
+def test_a_refusal_has_its_reason_and_an_abandoned_request_is_not_read(start):
+    ann = start("ann")
+    at_ann, at_bob = lobby_of(ann, start("bob", ann))
+    with ThreadPoolExecutor(1) as threads:
+        answer = threads.submit(at_ann.ask, "bob", "load?", timeout=None)
+        at_bob.decline(until(at_bob, decury.Request), OSError("no such file: \udcff"))
+        with pytest.raises(decury.Declined, match="bob has declined") as declined:
+            answer.result()
+        assert declined.value.reason == "OSError: no such file: ?"
+
+        answer = threads.submit(at_ann.ask, "bob", "all of it?", timeout=None)
+        with pytest.raises(decury.InvalidArgument):
+            at_bob.answer(until(at_bob, decury.Request), bytes(65_537))
+        with pytest.raises(decury.Declined, match="65537"):
+            answer.result()
+
+        with pytest.raises(decury.Timeout):
+            at_ann.ask("bob", "abandoned", timeout=0.05)
+        # An answer travels behind the withdrawal, and needs no reader.
+        answer = threads.submit(at_bob.ask, "ann", "there?", timeout=None)
+        at_ann.answer(until(at_ann, decury.Request), "yes")
+        answer.result()
+    at_ann.send_to("bob", "last")
+    assert until(at_bob, (decury.Request, decury.Direct)).text == "last"
+
+
+def test_ask_all_before_the_first_view_is_no_success(start):
+    with pytest.raises(decury.Timeout):
+        start("ann").open("lobby", never_found=True).ask_all("problems?", timeout=0.01)
+
+
+def test_tasks_keep_their_order_and_wait_only_for_their_own_member(start):
+    async def main():
+        async with aio.Node("ann", bind="127.0.0.1:0") as ann:
+            group, large = ann.open("lobby"), bytes(60_000)
+            at_bob, at_cid = (start(name, ann).open("lobby") for name in ("bob", "cid"))
+            while len(group.members) < 3:
+                await group.next()
+            ask = functools.partial(group.ask, timeout=None)
+            calls = [
+                asyncio.create_task((group.send_to if number % 2 else ask)("bob", b"%03d" % number + large))
+                for number in range(200)
+            ]
+            await asyncio.sleep(0)
+            await group.send_to("cid", "hello")
+            assert (await asyncio.to_thread(until, at_cid, decury.Direct)).text == "hello"
+            assert not calls[-1].done()
+            for number in range(200):
+                event = await asyncio.to_thread(until, at_bob, (decury.Direct, decury.Request))
+                assert int(event.payload[:3]) == number
+                if isinstance(event, decury.Request):
+                    at_bob.answer(event, "done")
+            await asyncio.gather(*calls)
+
+    asyncio.run(main())
 
 
 def test_closing_ends_a_request(start):

@@ -7,13 +7,15 @@
 //! | 16 | the proof that the sender has the group's key, or zeros in an open group | its first 12 bytes, with the kind mixed into the first one |
 //! | 8 | | the number of the request or the text |
 //!
-//! A node that knows only messages takes the other kinds for a wrong proof, and drops them.
+//! A node takes the kinds that it does not know for a wrong proof, and drops them.
 
+use std::ops::RangeInclusive;
+#[cfg(feature = "io")]
 use std::task::Poll;
 
 use bytes::Bytes;
 
-use super::{Endpoint, SendError, ViewInfo, ViewMember};
+use super::{Endpoint, SendError, ViewInfo};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId};
 use crate::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
 use crate::base::time::Instant;
@@ -31,6 +33,8 @@ const SHORT_TAG: usize = PROOF_AT + 12;
 const REQUEST: u8 = 1;
 const ANSWER: u8 = 2;
 const TEXT: u8 = 3;
+const REFUSAL: u8 = 4;
+const WITHDRAWAL: u8 = 5;
 
 const _: () = assert!(TAG + MESSAGE_MAX <= PAYLOAD_MAX);
 const _: () = assert!(SHORT_TAG + size_of::<RequestNumber>() + MESSAGE_MAX <= PAYLOAD_MAX);
@@ -50,6 +54,22 @@ pub enum DirectKind {
     Answer(RequestNumber),
     /// It is a person's text. Her node sends it again, with the same number, until it is confirmed.
     Text(u64),
+    /// It declines the request with this number. Its content is the reason, which may be empty.
+    Refusal(RequestNumber),
+    /// Its sender waits no longer for the answer with this number. It has no content.
+    Withdrawal(RequestNumber),
+}
+
+impl DirectKind {
+    fn sizes(self) -> RangeInclusive<usize> {
+        match self {
+            DirectKind::Message | DirectKind::Request(_) | DirectKind::Answer(_) | DirectKind::Text(_) => {
+                1..=MESSAGE_MAX
+            }
+            DirectKind::Refusal(_) => 0..=MESSAGE_MAX,
+            DirectKind::Withdrawal(_) => 0..=0,
+        }
+    }
 }
 
 /// The tag of one node's direct messages in one group.
@@ -87,6 +107,8 @@ impl Tag {
             DirectKind::Request(RequestNumber(number)) => (REQUEST, number),
             DirectKind::Answer(RequestNumber(number)) => (ANSWER, number),
             DirectKind::Text(number) => (TEXT, number),
+            DirectKind::Refusal(RequestNumber(number)) => (REFUSAL, number),
+            DirectKind::Withdrawal(RequestNumber(number)) => (WITHDRAWAL, number),
         };
         [&self.marked(mark)[..], &number.to_le_bytes(), content].concat().into()
     }
@@ -97,7 +119,7 @@ impl Tag {
             Some(content) => (DirectKind::Message, content),
             None => self.decode_numbered(payload)?,
         };
-        (1..=MESSAGE_MAX).contains(&content.len()).then(|| (kind, payload.slice_ref(content)))
+        kind.sizes().contains(&content.len()).then(|| (kind, payload.slice_ref(content)))
     }
 
     fn decode_numbered<'a>(&self, payload: &'a [u8]) -> Option<(DirectKind, &'a [u8])> {
@@ -108,6 +130,8 @@ impl Tag {
             REQUEST => DirectKind::Request(RequestNumber(number)),
             ANSWER => DirectKind::Answer(RequestNumber(number)),
             TEXT => DirectKind::Text(number),
+            REFUSAL => DirectKind::Refusal(RequestNumber(number)),
+            WITHDRAWAL => DirectKind::Withdrawal(RequestNumber(number)),
             _ => return None,
         };
         Some((kind, content))
@@ -136,12 +160,24 @@ impl Endpoint {
         Tag::new(group.id(), group.key(), from).decode(payload)
     }
 
-    /// Returns the content of such a message, unless that is a request or an answer.
-    pub(crate) fn untagged(&self, from: Incarnation, payload: &Bytes) -> Option<Bytes> {
+    /// Returns the content of such a message, unless that is about a request.
+    pub(super) fn untagged(&self, from: Incarnation, payload: &Bytes) -> Option<Bytes> {
         match self.decode_direct(from, payload)? {
             (DirectKind::Message | DirectKind::Text(_), content) => Some(content),
-            (DirectKind::Request(_) | DirectKind::Answer(_), _) => None,
+            (
+                DirectKind::Request(_)
+                | DirectKind::Answer(_)
+                | DirectKind::Refusal(_)
+                | DirectKind::Withdrawal(_),
+                _,
+            ) => None,
         }
+    }
+
+    /// Whether a node is a messenger. Returns `None` until a handshake has shown that.
+    #[cfg(feature = "io")]
+    pub(crate) fn is_messenger(&self, node: Incarnation) -> Option<bool> {
+        self.channel.admits_namesakes(node).map(|_| self.channel.is_messenger(node))
     }
 
     /// Sends a tagged message to another member of a group's current view, like [`Endpoint::send_private`].
@@ -157,11 +193,17 @@ impl Endpoint {
         self.send_private(now, &node, payload)
     }
 
+    /// Whether a member has had the same views of a group as this node, from the view `since` on.
+    #[cfg(feature = "io")]
+    pub(crate) fn has_stayed(&self, group: GroupName, member: MemberId, since: crate::ViewId) -> bool {
+        self.group(group).is_some_and(|group| group.has_stayed(member, since))
+    }
+
     /// Returns the member who gets the answer to a node's request, or `None` if that request has failed anyway.
     ///
     /// A newcomer can ask before this node has installed their first common view. So the result may have to wait for that.
-    #[doc(hidden)]
-    pub fn poll_asker(&self, group: GroupName, node: Incarnation) -> Poll<Option<ViewMember>> {
+    #[cfg(feature = "io")]
+    pub(crate) fn poll_asker(&self, group: GroupName, node: Incarnation) -> Poll<Option<super::ViewMember>> {
         let Some(view) = self.view(group) else { return Poll::Pending };
         match view.members.into_iter().find(|member| member.id.incarnation == node) {
             None if self.is_frozen(group) => Poll::Pending,
@@ -196,6 +238,29 @@ mod tests {
             [&group[..], &[3], &[0; 11], &9_u64.to_le_bytes(), b"hi"].concat(),
         ];
         assert_eq!(kinds(9).map(|kind| tag.encode(kind, b"hi")), expected);
+        let refusal = [&group[..], &[4], &[0; 11], &9_u64.to_le_bytes(), b"no"].concat();
+        assert_eq!(tag.encode(DirectKind::Refusal(RequestNumber(9)), b"no"), refusal);
+        let withdrawal = [&group[..], &[5], &[0; 11], &9_u64.to_le_bytes()].concat();
+        assert_eq!(tag.encode(DirectKind::Withdrawal(RequestNumber(9)), b""), withdrawal);
+    }
+
+    #[test]
+    fn a_refusal_may_be_empty_and_a_withdrawal_must_be() {
+        let mut rng = Rng::from_seed(2);
+        for _ in 0..200 {
+            let key = GroupKey::from_bytes([rng.bits() as u8; 32]);
+            let tag = Tag::new(GroupId(rng.bits()), Some(key), Incarnation(rng.bits()));
+            let number = RequestNumber(rng.bits());
+            let size = [0, 1, MESSAGE_MAX, MESSAGE_MAX + 1][rng.below(4) as usize];
+            let content = Bytes::from(vec![0; size]);
+            for (kind, most) in
+                [(DirectKind::Refusal(number), MESSAGE_MAX), (DirectKind::Withdrawal(number), 0)]
+            {
+                let payload = tag.encode(kind, &content);
+                assert!(Tag::group_of(&payload).is_some());
+                assert_eq!(tag.decode(&payload), (size <= most).then(|| (kind, content.clone())));
+            }
+        }
     }
 
     #[test]

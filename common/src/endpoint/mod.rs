@@ -24,7 +24,6 @@ mod reachability;
 mod receive;
 mod refusals;
 mod relay;
-mod requests;
 mod rest;
 mod schedule;
 mod secret;
@@ -56,8 +55,6 @@ pub use handles::Handles;
 pub use inspection::LastAudit;
 pub use links::{BadLink, PeerLink};
 pub use opening::{Listing, Opening, founding_delay};
-#[doc(hidden)]
-pub use requests::Requests;
 pub(crate) use texts::{TextArrival, TextId};
 pub use versions::ForeignDatagram;
 

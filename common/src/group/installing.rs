@@ -98,6 +98,7 @@ impl Group {
     }
 
     /// Whether a member has had the same views as this one, from the view `since` on.
+    #[cfg_attr(not(feature = "io"), expect(dead_code, reason = "only a `Node` has requests"))]
     pub(crate) fn has_stayed(&self, member: MemberId, since: ViewId) -> bool {
         self.together_since.get(&member).is_some_and(|&first| first <= since)
     }

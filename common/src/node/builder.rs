@@ -2,6 +2,7 @@
 
 use std::io;
 use std::net::{Ipv6Addr, SocketAddr};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, RwLock};
 use std::time::Duration;
 
@@ -11,7 +12,7 @@ use super::log_thread;
 use super::peers::NamedPeers;
 use super::queues::Queues;
 use super::shared::SharedNode;
-use super::{Error, Node, Running};
+use super::{Error, Node, Running, key_file};
 use crate::base::address::canonical;
 use crate::base::id::UserName;
 use crate::base::limits::{ADDRESSES_MAX, PeerLimits};
@@ -33,8 +34,16 @@ pub struct NodeBuilder {
     suspect_after: Option<Duration>,
     rests: bool,
     limits: PeerLimits,
-    user: Option<UserSecret>,
+    key: Key,
     look_up: LookUp,
+}
+
+/// Where a node gets its user's key.
+#[derive(Clone, Debug)]
+enum Key {
+    New,
+    Given(UserSecret),
+    File(PathBuf),
 }
 
 impl NodeBuilder {
@@ -49,7 +58,7 @@ impl NodeBuilder {
             suspect_after: None,
             rests: false,
             limits: PeerLimits::default(),
-            user: None,
+            key: Key::New,
             look_up: ask_system,
         }
     }
@@ -74,7 +83,17 @@ impl NodeBuilder {
     /// Uses the user's lasting key, so that others recognise the user. By default, each node has a new key.
     #[must_use]
     pub fn user(mut self, secret: UserSecret) -> NodeBuilder {
-        self.user = Some(secret);
+        self.key = Key::Given(secret);
+        self
+    }
+
+    /// Keeps the user's key in this file, which the first start creates. Only its owner can read it.
+    ///
+    /// Give this to each program that talks with people, because the messenger warns them when a name returns with another key.
+    /// The file has the 32 bytes that [`UserSecret::from_bytes`] takes.
+    #[must_use]
+    pub fn key_file(mut self, path: impl Into<PathBuf>) -> NodeBuilder {
+        self.key = Key::File(path.into());
         self
     }
 
@@ -139,9 +158,10 @@ impl NodeBuilder {
         let advertised = self.advertised_addresses()?;
         let mut driver = Driver::new()?;
         let (asked, bound) = self.open_socket(&mut driver)?;
-        let mut config = match &self.user {
-            Some(user) => Config::for_user(user, name, random_bytes()?),
-            None => Config::new(name, random_bytes()?),
+        let mut config = match &self.key {
+            Key::New => Config::new(name, random_bytes()?),
+            Key::Given(user) => Config::for_user(user, name, random_bytes()?),
+            Key::File(path) => Config::for_user(&key_file::read_or_create(path)?, name, random_bytes()?),
         };
         config.addresses = dialable(bound, &advertised);
         config.suspect_after = self.suspect_after.unwrap_or(config.suspect_after);

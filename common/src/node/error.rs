@@ -75,6 +75,7 @@ impl From<GroupError> for Error {
             GroupError::Stuck { .. } | GroupError::TimedOut(_) => ErrorKind::TimedOut,
             GroupError::NoSuchMember { .. }
             | GroupError::Unanswered { .. }
+            | GroupError::Declined { .. }
             | GroupError::Refused { .. }
             | GroupError::Removed { .. } => ErrorKind::Other,
         };

@@ -10,9 +10,10 @@ use bytes::Bytes;
 use futures_core::Stream;
 
 use super::call::{Call, call};
-use super::queues::{Answers, Asked, Asking, Attempt, Awaits, Inbox, Outbox, Shared, Whole};
+use super::queues::{Asked, Asking, Attempt, Awaits, Inbox, Outbox, Outcomes, Shared, Whole};
 use super::{GivenUp, GroupError, GroupEvent, Node, Request, TrySendError};
 use crate::base::id::{GroupName, MessageId, UserName};
+use crate::base::limits::MESSAGE_MAX;
 use crate::endpoint::ViewInfo;
 
 /// This node's membership in one group, with the group's own events.
@@ -35,11 +36,11 @@ use crate::endpoint::ViewInfo;
 /// ```
 ///
 /// Clones share one queue of events, so each event goes to one of them. A handle keeps its node running. When the last
-/// one is dropped, the node leaves the group in the background, after the messages that it has accepted. Before the
-/// program ends, wait for that with [`Group::shutdown`].
+/// one is dropped, the node leaves the group in the background, after the messages that it has accepted.
+/// [`Group::shutdown`] waits for that.
 ///
-/// **Every member must read its events**, also one that only sends: it delivers its own messages too. The slowest reader
-/// sets the group's pace. A message has 1 to 65,536 bytes, and [`Node`](Node#limits) lists the other limits.
+/// **Every member must read its events**, also one that only sends: it delivers its own messages too. Among programs,
+/// the slowest reader sets the group's pace, but [people wait for ten seconds at most](crate::GroupOptions::leave_if_stuck). A message has 1 to 65,536 bytes, and [`Node`](Node#limits) lists the other limits.
 ///
 /// The events are also a [`Stream`], which ends with the stay in the group. [`Group::next`] then says why.
 #[derive(Clone, Debug)]
@@ -136,7 +137,9 @@ impl Group {
     /// A person who uses the messenger sees it as a private message if it is UTF-8, and can answer in the same way. A member
     /// that uses [`Node::join`] gets [`Event::Private`](crate::Event::Private).
     ///
-    /// All groups of two nodes share one line for them. So unread ones in one group can hold up those in another.
+    /// Each member has a queue of its own for messages, requests and answers. The call waits for the first view, and for room
+    /// in that queue, behind the earlier calls. All groups of two nodes share one line, so unread messages in one group can hold
+    /// up those in another.
     ///
     /// # Errors
     ///
@@ -146,7 +149,8 @@ impl Group {
         member: UserName,
         message: M,
     ) -> Call<impl Future<Output = Result<(), GroupError>> + Unpin> {
-        self.attempt(Awaits::Room, move |outbox| outbox.push_direct(member, message.as_ref()))
+        let turn = Awaits::Turn(member, message.as_ref().len());
+        self.attempt(turn, move |outbox| outbox.push_direct(member, message.as_ref()).map(Some))
     }
 
     /// Sends a request to one member of the current view, and returns its answer. That member gets a
@@ -158,14 +162,15 @@ impl Group {
     /// # Ok(()) }
     /// ```
     ///
-    /// Give the call a time limit, because a member need not answer. Once the call is dropped, its answer is dropped
-    /// too. A request is never repeated.
+    /// Give the call a time limit, because a member need not answer. Dropping the call withdraws the request: the member
+    /// does not get it, unless it reads it before the withdrawal arrives. A request is never repeated.
     ///
     /// The answer needs no reader of this member's events. But two members who ask each other from their event loops
     /// read nothing meanwhile, and wait until the time is up. Ask from another thread or task.
     ///
     /// # Errors
     ///
+    /// [`GroupError::Declined`] if the member says no, as a messenger and a program that uses [`Node::join`] always do.
     /// [`GroupError::Unanswered`] with the first view without that member. [`GroupError::Size`],
     /// [`GroupError::NoSuchMember`], or the reason why the stay is over.
     pub fn ask<M: AsRef<[u8]> + Unpin>(
@@ -173,47 +178,64 @@ impl Group {
         member: UserName,
         request: M,
     ) -> Call<impl Future<Output = Result<Bytes, GroupError>> + Unpin> {
-        let mut asking = Asking::new(&self.0.outbox);
+        let mut poll = self.asking(Asked::One(member), request);
         call(move |cx| {
-            let ask = |outbox: &mut Outbox| outbox.ask(member, request.as_ref());
-            let answer = ready!(self.poll_answers(&mut asking, cx, ask))?.remove(&member).flatten();
-            Poll::Ready(answer.ok_or(GroupError::Unanswered { group: self.0.name, member }))
+            let Some((_, outcome)) = ready!(poll(cx))?.pop_first() else {
+                unreachable!("one member was asked")
+            };
+            Poll::Ready(outcome)
         })
     }
 
     /// Asks each other member of the current view like [`Group::ask`], and returns their answers by name.
     ///
-    /// The call ends when all have answered or are gone, or after `time`. Members without an answer have `None`. While
-    /// the group is being joined, there is no one to ask.
+    /// The call ends when all have answered, declined or gone, or after `time`. Members without an answer have `None`. While
+    /// the group is being joined, it waits for the first view.
     ///
     /// # Errors
     ///
-    /// [`GroupError::Size`], or the reason why the stay is over.
+    /// [`GroupError::TimedOut`] if there is no view within `time`. [`GroupError::Size`], or the reason why the stay is over.
     pub fn ask_all<M: AsRef<[u8]> + Unpin>(
         &self,
         request: M,
         time: Duration,
     ) -> Call<impl Future<Output = Result<BTreeMap<UserName, Option<Bytes>>, GroupError>> + Unpin> {
-        let mut asking = Asking::new(&self.0.outbox);
-        let clock = &self.0.node.0.shared.clock;
+        let mut poll = self.asking(Asked::Others(time), request);
         call(move |cx| {
-            self.poll_answers(&mut asking, cx, |outbox| outbox.ask_all(request.as_ref(), clock.now() + time))
+            let outcomes = ready!(poll(cx))?.into_iter();
+            Poll::Ready(Ok(outcomes.map(|(member, outcome)| (member, outcome.ok())).collect()))
         })
     }
 
     /// Answers a request of this group. Returns as soon as the answer is queued.
     ///
-    /// Only the first answer counts. It is dropped without an error if the asking member is gone or waits no longer.
+    /// Only the first answer or refusal counts. It is dropped without an error if the asking member is gone or waits no longer.
     ///
     /// # Errors
     ///
-    /// As for [`Group::send`].
+    /// As for [`Group::send`]. With [`GroupError::Size`], the request is declined.
     pub fn answer<M: AsRef<[u8]> + Unpin>(
         &self,
         request: &Request,
         answer: M,
     ) -> Call<impl Future<Output = Result<(), GroupError>> + Unpin> {
-        self.attempt(Awaits::Room, move |outbox| outbox.push_answer(request, answer.as_ref()))
+        let turn = Awaits::Turn(request.from, answer.as_ref().len());
+        self.attempt(turn, move |outbox| outbox.push_answer(request, answer.as_ref()).map(Some))
+    }
+
+    /// Says no to a request, like [`Group::answer`]. The asking member gets [`GroupError::Declined`] with this reason, or
+    /// with its first 65,536 bytes.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Group::send`].
+    pub fn decline<R: AsRef<str> + Unpin>(
+        &self,
+        request: &Request,
+        reason: R,
+    ) -> Call<impl Future<Output = Result<(), GroupError>> + Unpin> {
+        let turn = Awaits::Turn(request.from, reason.as_ref().len().clamp(1, MESSAGE_MAX));
+        self.attempt(turn, move |outbox| outbox.push_refusal(request, reason.as_ref()).map(Some))
     }
 
     /// Waits until all members that remain hold the messages sent so far, and the others have read those of
@@ -265,15 +287,15 @@ impl Group {
         call(|cx| self.0.outbox.lock().poll_end(cx))
     }
 
-    fn poll_answers(
+    /// Returns the function that polls a call with requests.
+    fn asking<M: AsRef<[u8]> + Unpin>(
         &self,
-        asking: &mut Asking<'_>,
-        cx: &Context<'_>,
-        ask: impl FnOnce(&mut Outbox) -> Result<Asked, GroupError>,
-    ) -> Poll<Result<Answers, GroupError>> {
-        let (answers, needs_turn) = asking.poll(cx, ask);
-        self.0.node.0.shared.wake_if(needs_turn);
-        answers
+        asked: Asked,
+        request: M,
+    ) -> impl FnMut(&Context<'_>) -> Poll<Result<Outcomes, GroupError>> + Unpin {
+        let node = &self.0.node.0.shared;
+        let mut asking = Asking::new(&self.0.outbox, asked, |needs_turn| node.wake_if(needs_turn));
+        move |cx| asking.poll(cx, || node.clock.now(), request.as_ref())
     }
 
     #[inline]

@@ -36,6 +36,14 @@ pub enum GroupError {
         /// The member who was asked.
         member: UserName,
     },
+    /// The member of a [request](super::Group::ask) has [said no](super::Group::decline).
+    #[error("{member} has declined the request: {reason}")]
+    Declined {
+        /// The member who was asked.
+        member: UserName,
+        /// Its reason.
+        reason: String,
+    },
     /// No one reads this member's events, and no more can be set aside.
     #[error("{} MiB of events of #{} are unread; read some, then send again", INBOX_BYTES >> 20, .0)]
     Unread(GroupName),
@@ -62,11 +70,13 @@ pub enum GroupError {
     #[error("this node has left #{0}; open the group again to return")]
     Left(GroupName),
     /// This node has left because of [`GroupOptions::leave_if_stuck`](crate::GroupOptions::leave_if_stuck).
-    #[error("this node has left #{group}, because no one read its events for {time:?}; open the group again")]
+    #[error(
+        "this node has left #{group}, because no one read its events for {time:?}; a member must read them even if it only sends"
+    )]
     Removed {
         /// The group.
         group: GroupName,
-        /// The option's time.
+        /// The option's time, or its default.
         time: Duration,
     },
     /// The node has been closed.

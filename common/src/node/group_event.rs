@@ -22,7 +22,7 @@ pub enum GroupEvent {
     Batch(Batch),
     /// A message to this member alone. It has no place in the group's order.
     Direct(Direct),
-    /// Such a message whose sender waits for [`Group::answer`](super::Group::answer).
+    /// Such a message whose sender waits for [`Group::answer`](super::Group::answer) or [`Group::decline`](super::Group::decline).
     Request(Request),
     /// A message from before this node joined, or from another side of a partition. It follows a view.
     History(Message),
@@ -108,7 +108,7 @@ impl Direct {
 
 /// A request from [`Group::ask`](super::Group::ask) or [`Group::ask_all`](super::Group::ask_all).
 ///
-/// It can be answered later and from any thread, or dropped.
+/// It can be answered or declined later, and from any thread. If it is only dropped, its sender waits until her time is up.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
     /// The sender's name.

@@ -60,8 +60,9 @@ impl GroupOptions {
 
     /// Leaves the group if 512 events are unread here, and none has been read for this time.
     ///
-    /// By default, a member whose application is stuck stops all senders until it continues. Give this option to each
-    /// member that the others must not wait for. Its calls then fail with [`GroupError::Removed`](crate::GroupError).
+    /// Its calls then fail with [`GroupError::Removed`](crate::GroupError). While a person's messenger is in the view, the
+    /// default is ten seconds. Among programs there is none: a member whose application is stuck stops all senders until it
+    /// continues.
     #[must_use]
     pub fn leave_if_stuck(mut self, time: Duration) -> GroupOptions {
         self.leave_if_stuck = Some(time);

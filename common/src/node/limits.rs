@@ -22,6 +22,10 @@ pub(super) const OPEN_BYTES: usize = 16 * 1024 * 1024;
 
 /// Time without progress after which the members may be waiting for this node. It is more than a heartbeat.
 pub(super) const STALL: Duration = Duration::from_millis(200);
+/// Time without a read after which a program leaves a group with people, if they would soon have to wait for it.
+pub(super) const PEOPLE_WAIT: Duration = Duration::from_secs(10);
+/// The longest wait for unacknowledged messages when the last handle is dropped.
+pub(super) const LINGER: Duration = Duration::from_secs(1);
 /// The longest wait for the end of a former stay in a group that is opened again.
 pub(super) const REOPEN_WITHIN: Duration = Duration::from_secs(2);
 /// Interval at which a wait for progress is checked.

@@ -4,8 +4,8 @@
 //! [`Group`]s can be cloned and used from many threads and tasks.
 //!
 //! Leaving and closing wait for as long as the others make progress. A fixed deadline would drop the messages for a slow
-//! member, and without any a stuck one would keep the program from ending. Dropping a handle never waits, since that
-//! could block an async runtime.
+//! member, and without any a stuck one would keep the program from ending. Dropping the last handle waits for a second at
+//! most, and only for unacknowledged messages, since that blocks an async runtime.
 
 mod background;
 mod budget;
@@ -17,6 +17,7 @@ mod group;
 mod group_error;
 mod group_event;
 mod group_options;
+mod key_file;
 mod limits;
 mod log_thread;
 mod peers;
@@ -43,6 +44,8 @@ pub use group::Group;
 pub use group_error::{GroupError, TrySendError};
 pub use group_event::{Direct, GroupEvent, Request, ViewChange};
 pub use group_options::GroupOptions;
+#[doc(hidden)]
+pub use queues::rig;
 pub use replica::{DirectoryError, DirectoryProblem, Replica, ReplicaError, ReplicaOptions};
 
 use crate::base::id::{GroupName, UserName};
@@ -63,7 +66,8 @@ use shared::SharedNode;
 /// for programs with one loop: the node itself then sends, and returns the events of all such groups.
 ///
 /// Clones are handles to the same node. When the last one and all its [`Group`]s are dropped, the node leaves its groups
-/// in the background, after the messages that it has accepted. Call [`Node::close`] before the program ends: it waits for that.
+/// in the background, after the messages that it has accepted. The drop waits up to a second for those, and logs a warning if
+/// some remain. [`Node::close`] waits for as long as the others make progress.
 ///
 /// ```no_run
 /// use decury::{Event, Node, Order};
@@ -110,6 +114,7 @@ use shared::SharedNode;
 /// | groups of a node | 64 |
 /// | a message | 1 to 65,536 bytes |
 /// | messages that wait to be sent | about 512 for each group, or 160 KiB if that is more; then sending waits |
+/// | messages, requests and answers that wait for one member | about 512, or 384 KiB if that is less; then calls to that member wait |
 /// | unread events before the senders wait | 1,024 for each group, and 1,536 for each sender, counted in fragments of 1,100 bytes; short messages that are sent together share fragments |
 /// | further unread events, while no one reads and messages wait | 64 MiB; an event or a batch counts 512 bytes and its payload |
 /// | *patience*: time without progress before the node gives up | twice the [suspicion time](NodeBuilder::suspect_after) in force and three seconds, within 7 to 60 seconds |
@@ -134,6 +139,11 @@ struct Running {
 impl Drop for Running {
     fn drop(&mut self) {
         self.shared.close();
+        // A waker may own the last handle, and the node's thread cannot wait for itself.
+        let thread = self.thread.get_mut().unwrap_or_else(PoisonError::into_inner);
+        if thread.as_ref().is_some_and(|node| node.thread().id() != thread::current().id()) {
+            self.shared.linger();
+        }
     }
 }
 
@@ -274,7 +284,8 @@ impl Node {
     /// Sends a message to a group. This node delivers it too.
     ///
     /// Messages are queued while the group is being joined or is busy. If too many are queued, this call waits. So
-    /// the slowest reader in the group sets the pace.
+    /// the slowest reader in the group sets the pace. In a group with people, a node that reads no events
+    /// [leaves](GroupOptions::leave_if_stuck), and this call then says so.
     ///
     /// The thread that reads the events may also send. While it waits here, the node sets events aside for it. The node
     /// does the same if another thread has read nothing for a second.

@@ -1,6 +1,7 @@
 //! The state that a node's thread shares with its handles, and how they wake each other.
 
 use std::cell::RefCell;
+use std::future::poll_fn;
 use std::marker::PhantomData;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -8,10 +9,12 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 
 use super::budget::{Budget, QueueId};
-use super::call::{Call, is_blocking, wake_all};
+use super::call::{Call, block_on, is_blocking, wake_all};
+use super::limits::LINGER;
 use super::peers::NamedPeers;
 use super::queues::{Attempt, Inbox, Outbox, Queues, Readable, Shared, Waiters};
 use super::{Error, GivenUp, GroupError};
+use crate::base::logging;
 use crate::base::time::Instant;
 use crate::io::{Driver, SystemClock, Waker};
 
@@ -207,6 +210,26 @@ impl SharedNode {
             state.queues.close();
             Ok(())
         });
+    }
+
+    /// Gives the last messages of a closing node a moment, since the program may be about to end.
+    pub(super) fn linger(&self) {
+        let groups = self.lock().queues.unacknowledged();
+        if groups.is_empty() {
+            return;
+        }
+        let ends =
+            poll_fn(|cx| match groups.iter().all(|(.., outbox)| outbox.lock().poll_end(cx).is_ready()) {
+                true => Poll::Ready(()),
+                false => Poll::Pending,
+            });
+        block_on(ends, LINGER, || ());
+        for (group, messages, _) in self.lock().queues.unacknowledged() {
+            logging::warn!(
+                "#{group}: {messages} messages are lost if the program ends now; `Node::close` would wait for them"
+            );
+        }
+        logging::logger().flush();
     }
 
     /// Notes the end of the thread, which ends all waiting calls.

@@ -1,10 +1,12 @@
 //! Accepted messages reach the group at the end of a stay, or are reported.
 
-use std::thread;
+use std::process::{self, Command};
+use std::time::{Duration, Instant};
+use std::{env, thread};
 
-use decury::{Event, Node, Order};
+use decury::{Event, GroupOptions, Node, Order};
 
-use crate::{pair, until};
+use crate::{next_text, pair, until};
 
 const COUNT: usize = 200;
 
@@ -62,4 +64,26 @@ fn shutdown_returns_the_messages_for_a_group_that_refuses_the_node() {
     twin.join("lobby", Order::Fifo).unwrap();
     twin.send(group, "hello").unwrap();
     assert_eq!(twin.shutdown().unwrap()[0].unsent, ["hello"]);
+}
+
+/// The test runs itself as the program that ends.
+#[test]
+fn a_program_that_returns_from_main_delivers_its_last_message() {
+    const NAME: &str = "ending::a_program_that_returns_from_main_delivers_its_last_message";
+    if let Ok(peer) = env::var("ANN") {
+        let bob = Node::builder("bob").bind("127.0.0.1:0").peer(&peer).start().unwrap();
+        let lobby = bob.open("lobby", GroupOptions::new(Order::Total).never_found()).unwrap();
+        lobby.send("last words").wait().unwrap();
+        let began = Instant::now();
+        drop((bob, lobby));
+        process::exit(i32::from(began.elapsed() >= Duration::from_secs(1)));
+    }
+    let ann = Node::builder("ann").bind("127.0.0.1:0").start().unwrap();
+    ann.join("lobby", Order::Total).unwrap();
+    until(&ann, |event| matches!(event, Event::Joined { .. }).then_some(()));
+    let mut bob = Command::new(env::current_exe().unwrap());
+    bob.args(["--exact", NAME]).env("ANN", ann.address().to_string());
+    // A machine that stalls for the whole second makes the program give up, as it should.
+    assert!((0..10).any(|_| bob.output().unwrap().status.success()));
+    assert_eq!(next_text(&ann), "last words");
 }

@@ -5,6 +5,7 @@
 mod ending;
 mod flow;
 mod groups;
+mod key_file;
 mod replicas;
 mod requests;
 mod waiting;

@@ -3,6 +3,8 @@
 #![allow(clippy::result_large_err, reason = "threads return the outcomes of their calls")]
 
 use std::collections::BTreeMap;
+use std::pin::Pin;
+use std::task::{Context, Waker};
 use std::thread;
 use std::time::Duration;
 
@@ -61,6 +63,50 @@ fn each_call_gets_the_first_answer_to_its_own_request() {
     });
     assert_eq!(ann.ask(name("bob"), "").wait(), Err(GroupError::Size(0)));
     assert!(matches!(ann.ask(name("cid"), "?").wait(), Err(GroupError::NoSuchMember { .. })));
+}
+
+#[test]
+fn a_refusal_and_an_answer_that_is_too_large_end_the_call_with_a_reason() {
+    let [ann, bob] = members(["ann", "bob"], Order::Fifo);
+    thread::scope(|scope| {
+        scope.spawn(|| {
+            sendable(bob.decline(&next_request(&bob), "busy")).wait().unwrap();
+            assert_eq!(bob.answer(&next_request(&bob), [0; 65_537]).wait(), Err(GroupError::Size(65_537)));
+            bob.decline(&next_request(&bob), "").wait().unwrap();
+        });
+        let declined = GroupError::Declined { member: name("bob"), reason: "busy".to_owned() };
+        assert_eq!(ann.ask(name("bob"), "?").within(PATIENCE), Err(declined));
+        let error = ann.ask(name("bob"), "?").within(PATIENCE).unwrap_err();
+        assert!(matches!(&error, GroupError::Declined { reason, .. } if reason.contains("65537")), "{error}");
+        assert_eq!(ann.ask_all("?", Duration::MAX).within(PATIENCE), Ok([(name("bob"), None)].into()));
+    });
+}
+
+#[test]
+fn calls_right_after_open_wait_for_the_first_view() {
+    let start = |name| Node::builder(name).bind("127.0.0.1:0").suspect_after(PATIENCE).start().unwrap();
+    let [ann, bob] = ["ann", "bob"].map(start);
+    let at_ann = ann.open("lobby", GroupOptions::new(Order::Fifo).never_found()).unwrap();
+    let early = at_ann.ask_all("?", Duration::from_millis(10)).within(PATIENCE);
+    assert!(matches!(early, Err(GroupError::TimedOut(time)) if time.0 < PATIENCE), "{early:?}");
+
+    let at_bob = bob.open("lobby", Order::Fifo).unwrap();
+    sees(&at_bob, 1);
+    let mut of_all = at_ann.ask_all("all", Duration::MAX);
+    let mut of_bob = at_ann.ask(name("bob"), "bob");
+    let mut sent = at_ann.send_to(name("bob"), "hello");
+    let mut cx = Context::from_waker(Waker::noop());
+    assert!(
+        Pin::new(&mut of_all).poll(&mut cx).is_pending() && Pin::new(&mut of_bob).poll(&mut cx).is_pending()
+    );
+    assert!(Pin::new(&mut sent).poll(&mut cx).is_pending());
+    ann.add_peer(&bob.address().to_string()).unwrap();
+    thread::scope(|scope| {
+        scope.spawn(|| (0..2).for_each(|_| echo(&at_bob)));
+        assert_eq!(of_bob.within(PATIENCE).unwrap(), "bob");
+        sent.within(PATIENCE).unwrap();
+        assert_eq!(of_all.within(PATIENCE), Ok([(name("bob"), Some("all".into()))].into()));
+    });
 }
 
 #[test]

@@ -2,29 +2,12 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use bytes::Bytes;
-
 use super::inbox::Inbox;
+use super::member_queues::Outgoing;
 use super::waiters::Shared;
-use crate::base::id::{Incarnation, MemberId, MessageId, UserName};
+use crate::base::id::{MemberId, MessageId, UserName};
 use crate::base::time::Instant;
-use crate::endpoint::{DirectKind, Endpoint, RequestNumber, TextArrival, ViewInfo, ViewMember};
-
-/// A message to one member, or an answer, in the outbox.
-#[derive(Clone, Debug)]
-pub(super) struct Outgoing {
-    pub(super) to: Receiver,
-    pub(super) content: Bytes,
-    /// The first request that was queued after it, and must not overtake it.
-    pub(super) next_request: RequestNumber,
-}
-
-#[derive(Clone, Copy, Debug)]
-pub(super) enum Receiver {
-    Member(ViewMember),
-    /// The node that has sent this request.
-    Asker(Incarnation, RequestNumber),
-}
+use crate::endpoint::{DirectKind, Endpoint, TextArrival, ViewInfo, ViewMember};
 
 /// One group's direct messages and answers that their receivers have not read.
 #[derive(Debug, Default)]
@@ -36,19 +19,20 @@ pub(super) struct Unconfirmed {
 }
 
 impl Unconfirmed {
-    /// Notes the next message. Unless it is on its way to another node, it needs no more care.
-    pub(super) fn push(&mut self, sent: Option<(MessageId, ViewMember, DirectKind)>) {
+    /// Notes a message that has left the outbox. It needs more care if it has a number, and is on its way to another node.
+    pub(super) fn push(&mut self, message: &Outgoing, to: ViewMember, id: Option<MessageId>) {
         self.passed += 1;
-        self.open.extend(sent.map(|(id, to, kind)| (id, (self.passed, to, kind))));
+        if let Some((id, number)) = id.zip(message.number) {
+            self.open.insert(id, (number, to, message.kind));
+        }
     }
 
     pub(super) fn len(&self) -> usize {
         self.open.len()
     }
 
-    /// Returns the number of the first messages that need no more care.
-    pub(super) fn settled(&self) -> u64 {
-        self.open.values().map(|&(number, ..)| number - 1).min().unwrap_or(self.passed)
+    pub(super) fn numbers(&self) -> impl Iterator<Item = u64> {
+        self.open.values().map(|&(number, ..)| number)
     }
 
     /// Returns a number that changes with every progress.

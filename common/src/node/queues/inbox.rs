@@ -7,7 +7,7 @@ use super::readers::Readers;
 use crate::base::id::GroupName;
 use crate::endpoint::{Batch, Event, Message};
 use crate::node::limits::{EVENT_BYTES, INBOX_BYTES, INBOX_FRAGMENTS};
-use crate::node::{GivenUp, GroupError, GroupEvent};
+use crate::node::{GivenUp, GroupError, GroupEvent, Request};
 
 const _: () = assert!(size_of::<Item>() <= EVENT_BYTES);
 
@@ -98,8 +98,28 @@ impl Readable for Whole {
 struct Item {
     content: Content,
     bytes: usize,
-    /// The group whose flow control counts it, and as how many fragments. A private message has none.
-    room: Option<(GroupName, usize)>,
+    room: Room,
+}
+
+/// The flow control that counts an item.
+#[derive(Debug)]
+enum Room {
+    /// That of a group, as so many fragments.
+    Group(GroupName, usize),
+    /// That of a conversation. Once the item is read, so are the private messages up to this number.
+    Private(u64),
+}
+
+impl Item {
+    fn request(&self) -> Option<&Request> {
+        let Content::Group(GroupEvent::Request(request)) = &self.content else { return None };
+        Some(request)
+    }
+
+    fn private_number(&mut self) -> Option<&mut u64> {
+        let Room::Private(number) = &mut self.room else { return None };
+        Some(number)
+    }
 }
 
 /// The unread events of a node, or of one group that has a handle.
@@ -145,7 +165,7 @@ impl Inbox {
         };
         if self.end.is_none() {
             *self.fragments.entry(group).or_default() += fragments;
-            self.add(content, payload, Some((group, fragments)));
+            self.add(content, payload, Room::Group(group, fragments));
         }
     }
 
@@ -153,14 +173,31 @@ impl Inbox {
     pub(super) fn push_private(&mut self, content: Content, payload: usize) -> u64 {
         self.private.0 += 1;
         if self.end.is_none() {
-            self.add(content, payload, None);
+            self.add(content, payload, Room::Private(self.private.0));
         }
         self.private.0
     }
 
-    fn add(&mut self, content: Content, payload: usize, room: Option<(GroupName, usize)>) {
+    fn add(&mut self, content: Content, payload: usize, room: Room) {
         self.bytes += EVENT_BYTES + payload;
         self.items.push_back(Item { content, bytes: EVENT_BYTES + payload, room });
+    }
+
+    /// Removes the unread requests whose answers no one waits for.
+    pub(super) fn withdraw(&mut self, is_abandoned: impl Fn(&Request) -> bool) {
+        let mut at = 0;
+        while let Some(skipped) =
+            self.items.range(at..).position(|it| it.request().is_some_and(&is_abandoned))
+        {
+            at += skipped;
+            let Some(Item { bytes, room: Room::Private(number), .. }) = self.items.remove(at) else {
+                unreachable!("a request is a private message")
+            };
+            self.bytes -= bytes;
+            // It counts as read as soon as the private messages before it are.
+            let earlier = self.items.range_mut(..at).rev().find_map(Item::private_number);
+            *earlier.unwrap_or(&mut self.private.1) = number;
+        }
     }
 
     /// Returns the number of the last private message that was added.
@@ -259,9 +296,13 @@ impl Inbox {
     fn pop(&mut self) -> Option<Content> {
         let Item { content, bytes, room } = self.items.pop_front()?;
         self.bytes -= bytes;
-        let Some((group, fragments)) = room else {
-            (self.private.1, self.needs_turn) = (self.private.1 + 1, true);
-            return Some(content);
+        let (group, fragments) = match room {
+            Room::Group(group, fragments) => (group, fragments),
+            Room::Private(number) => {
+                self.private.1 = number;
+                self.needs_turn = true;
+                return Some(content);
+            }
         };
         let left = self.fragments.get_mut(&group)?;
         *left -= fragments;

@@ -5,13 +5,16 @@
 //! that gets the time as an argument.
 
 mod asking;
+mod attempt;
 mod audience;
 mod direct;
 mod inbox;
+mod member_queues;
 mod outbox;
 mod progress;
 mod readers;
-mod slots;
+mod requests;
+pub mod rig;
 mod stay;
 mod tenant;
 #[cfg(test)]
@@ -29,13 +32,13 @@ use crate::base::id::{GroupName, Incarnation, MessageId, UserName};
 use crate::base::time::Instant;
 use crate::endpoint::{Endpoint, Event, Opening, Tag, TextArrival};
 use crate::machine::{Machine as _, Wakeup};
-pub(super) use asking::{Answers, Asking};
+pub(super) use asking::{Asked, Asking, Outcomes};
+pub(super) use attempt::{Attempt, Awaits};
 pub(super) use audience::Audience;
 use direct::Arrivals;
 use inbox::Content;
 pub(super) use inbox::{Inbox, Readable, Whole};
-pub(super) use outbox::{Attempt, Awaits, Outbox};
-pub(super) use slots::Asked;
+pub(super) use outbox::Outbox;
 use stay::{Stay, Turn};
 pub(super) use tenant::Tenant;
 pub(super) use waiters::{Shared, Waiters};
@@ -125,6 +128,12 @@ impl Queues {
         self.closing.clone().unwrap_or_default()
     }
 
+    /// Returns the groups with messages that would be lost if the program ended now, each with their number and its outbox.
+    pub(super) fn unacknowledged(&self) -> Vec<(GroupName, usize, Shared<Outbox>)> {
+        let counted = |stay: &Stay| (stay.group, stay.unacknowledged(&self.endpoint), stay.outbox.clone());
+        self.stays.iter().map(counted).filter(|(_, messages, _)| *messages > 0).collect()
+    }
+
     /// Ends all calls, now and later, because the node's thread has ended.
     pub(super) fn end(&mut self, error: &GroupError) {
         for inbox in self.stays.iter().map(|stay| &stay.inbox).chain([&self.inbox]) {
@@ -172,16 +181,18 @@ impl Queues {
         let mut has_any = false;
         while let Some(event) = self.endpoint.poll_private() {
             has_any = true;
-            match event {
-                Event::Private { from, id, sent_at, payload } => {
-                    self.route(now, from, (id, sent_at), payload)
-                }
-                Event::Confirmed { to, id } => self.handle_receipts(to, &[id], true),
-                Event::Unconfirmed { to, ids } => self.handle_receipts(to, &ids, false),
-                _ => {}
-            }
+            self.handle_private(now, event);
         }
         has_any
+    }
+
+    fn handle_private(&mut self, now: Instant, event: Event) {
+        match event {
+            Event::Private { from, id, sent_at, payload } => self.route(now, from, (id, sent_at), payload),
+            Event::Confirmed { to, id } => self.handle_receipts(to, &[id], true),
+            Event::Unconfirmed { to, ids } => self.handle_receipts(to, &ids, false),
+            _ => {}
+        }
     }
 
     /// Puts a private message into the inbox of its group, or of the node.
@@ -193,7 +204,7 @@ impl Queues {
         payload: Bytes,
     ) {
         let group = Tag::group_of(&payload);
-        let stay = self.stays.iter().find(|stay| Some(stay.id) == group && stay.audience.is_some());
+        let stay = self.stays.iter().find(|stay| Some(stay.id) == group);
         // Each conversation has a limit, but a peer can begin one after the other.
         let inbox = stay.map_or(&self.inbox, |stay| &stay.inbox);
         if inbox.lock().is_overfull() {
@@ -204,25 +215,23 @@ impl Queues {
             (TextArrival::Astray, _) => return self.endpoint.refuse_private(id),
             // The first copy may still be unread.
             (TextArrival::Repeated, _) => Some((inbox.clone(), inbox.lock().last_private())),
-            (_, Some(stay)) => stay.handle_direct(now, &self.endpoint, from, id, &payload),
-            (_, None) => self.for_node(id.sender.incarnation, payload).map(|payload| {
+            (_, Some(stay)) => stay.handle_direct(now, &self.endpoint, from, (id, sent_at), &payload),
+            (_, None) if group.is_none() && self.is_for_node(id.sender.incarnation, &payload) => {
                 let size = payload.len();
                 let event = Event::Private { from, id, sent_at, payload };
-                (self.inbox.clone(), self.inbox.lock().push_private(Content::Node(event, None), size))
-            }),
+                Some((self.inbox.clone(), self.inbox.lock().push_private(Content::Node(event, None), size)))
+            }
+            (_, None) => None,
         };
         self.arrivals.push(id, place, text);
     }
 
-    /// Returns what the node's own reader gets of a private message that is for no handle.
-    fn for_node(&self, from: Incarnation, payload: Bytes) -> Option<Bytes> {
-        if Tag::group_of(&payload).is_some() {
-            return self.endpoint.untagged(from, &payload);
-        }
+    /// Whether the node's own reader gets a private message that belongs to no group.
+    fn is_for_node(&self, from: Incarnation, payload: &[u8]) -> bool {
         // A program that has only handles never reads this inbox, and a message there would hold up all later confirmations.
         let has_reader =
             self.stays.iter().any(|stay| stay.audience.is_none()) || self.inbox.lock().readers.has_had_any();
-        (has_reader && !self.endpoint.is_note(from, &payload)).then_some(payload)
+        has_reader && !self.endpoint.is_note(from, payload)
     }
 
     fn handle_receipts(&mut self, to: UserName, ids: &[MessageId], has_arrived: bool) {
@@ -233,18 +242,18 @@ impl Queues {
     pub(super) fn tidy(&mut self) {
         self.inbox.lock().tidy(&mut self.woken);
         for stay in &self.stays {
-            stay.outbox.lock().wake_all(&mut self.woken);
+            stay.outbox.lock().tidy(&mut self.woken);
             stay.inbox.lock().tidy(&mut self.woken);
         }
     }
 
     pub(super) fn poll_timeout(&self) -> Option<Wakeup> {
+        Wakeup::earliest(self.endpoint.poll_timeout(), self.own_timeout())
+    }
+
+    fn own_timeout(&self) -> Option<Wakeup> {
         let check =
             self.check_at.map(|at| Wakeup { at, reason: "node: check the progress of waiting calls" });
-        self.stays
-            .iter()
-            .map(Stay::poll_timeout)
-            .chain([check])
-            .fold(self.endpoint.poll_timeout(), Wakeup::earliest)
+        self.stays.iter().map(Stay::poll_timeout).fold(check, Wakeup::earliest)
     }
 }

@@ -1,19 +1,16 @@
 //! The application's messages to one group, until the node's thread takes them. The caller packs them into batches.
 
-use std::collections::VecDeque;
 use std::task::{Context, Poll, Waker};
 
-use bytes::Bytes;
-
-use super::direct::{Outgoing, Receiver};
+use super::member_queues::{MemberQueues, Outgoing, Receiver, Ticket};
 use super::readers::BlockedSender;
-use super::slots::{Asked, Slots};
-use super::waiters::{Shared, Waiters};
-use crate::base::id::{GroupName, MemberId, MessageId, UserName, ViewId};
+use super::requests::{Abandoned, Requests};
+use super::waiters::Waiters;
+use crate::base::id::{GroupName, Incarnation, MemberId, MessageId, UserName};
 use crate::base::limits::{MESSAGE_MAX, QUEUE_MESSAGES};
 use crate::base::payloads::PayloadQueue;
 use crate::base::time::Instant;
-use crate::endpoint::{Requests, ViewInfo, ViewMember};
+use crate::endpoint::{DirectKind, RequestNumber, Tag, ViewInfo, ViewMember};
 use crate::node::limits::OUTBOX_BYTES;
 use crate::node::{GivenUp, GroupError, Request};
 
@@ -23,18 +20,21 @@ pub(in crate::node) type Counts = (u64, u64);
 /// The queue in front of a group that is being joined or is busy.
 #[derive(Debug)]
 pub(in crate::node) struct Outbox {
-    group: GroupName,
+    pub(super) group: GroupName,
     me: MemberId,
+    tag: Tag,
     pub(super) messages: PayloadQueue,
-    pub(super) direct: VecDeque<Outgoing>,
-    pub(super) direct_bytes: usize,
+    pub(super) queues: MemberQueues,
     pub(super) requests: Requests,
-    pub(super) slots: Slots,
     /// The messages that were ever accepted, and those that need no more care.
     pub(super) accepted: Counts,
     pub(super) settled: Counts,
     pub(in crate::node) view: Option<ViewInfo>,
-    pub(super) is_leaving: bool,
+    /// The calls of `ask_all` that wait for the first view, and the first of their deadlines.
+    pub(super) joiners: Waiters,
+    pub(super) joiners_deadline: Option<Instant>,
+    /// Once the node is leaving the group: why.
+    pub(super) leaving: Option<GroupError>,
     /// Whether the whole node is closing.
     is_closed: bool,
     /// Once the stay is over: why, and what was lost with it.
@@ -45,24 +45,25 @@ pub(in crate::node) struct Outbox {
     /// Number of calls that wait for room or for the members, and the last of them.
     pub(super) blocked: (usize, Option<BlockedSender>),
     /// How often the node's thread has failed these calls, and why it did last.
-    jam: (u64, Option<GroupError>),
-    needs_turn: bool,
+    pub(super) jam: (u64, Option<GroupError>),
+    pub(super) needs_turn: bool,
 }
 
 impl Outbox {
-    pub(super) fn new(group: GroupName, me: MemberId) -> Outbox {
+    pub(super) fn new(group: GroupName, me: MemberId, tag: Tag) -> Outbox {
         Outbox {
             group,
             me,
+            tag,
             messages: PayloadQueue::default(),
-            direct: VecDeque::new(),
-            direct_bytes: 0,
-            requests: Requests::new(group, me),
-            slots: Slots::default(),
+            queues: MemberQueues::default(),
+            requests: Requests::new(me),
             accepted: (0, 0),
             settled: (0, 0),
             view: None,
-            is_leaving: false,
+            joiners: Waiters::default(),
+            joiners_deadline: None,
+            leaving: None,
             is_closed: false,
             end: None,
             senders: Waiters::default(),
@@ -78,8 +79,7 @@ impl Outbox {
         match &self.end {
             None | Some((GroupError::Left(_), _)) if self.is_closed => Err(GroupError::Closed),
             Some((error, _)) => Err(error.clone()),
-            None if self.is_leaving => Err(GroupError::Left(self.group)),
-            None => Ok(()),
+            None => self.leaving.as_ref().map_or(Ok(()), |reason| Err(reason.clone())),
         }
     }
 
@@ -90,7 +90,7 @@ impl Outbox {
         messages: &[impl AsRef<[u8]>],
     ) -> Result<Option<MessageId>, GroupError> {
         self.check_open()?;
-        messages.iter().try_for_each(|message| check_size(message.as_ref()))?;
+        messages.iter().try_for_each(|message| check_size(message.as_ref().len()))?;
         if self.messages.len() >= QUEUE_MESSAGES && self.messages.size() >= OUTBOX_BYTES {
             return Ok(None);
         }
@@ -100,78 +100,125 @@ impl Outbox {
         Ok(Some(MessageId { sender: self.me, count: self.accepted.0 }))
     }
 
-    /// Queues a message to one member. Returns `None` if there is no room.
-    pub(in crate::node) fn push_direct(
-        &mut self,
-        to: UserName,
-        message: &[u8],
-    ) -> Result<Option<()>, GroupError> {
-        self.check_open()?;
-        check_size(message)?;
-        let (member, _) = self.member(to)?;
-        Ok(self.queue_direct(Receiver::Member(member), message))
+    /// Whether a call with a message of this size must wait for its turn at a member's queue. One that fails anyway need not.
+    pub(super) fn must_wait(&self, member: UserName, size: usize, ticket: Option<Ticket>) -> bool {
+        let is_turn = self.view.is_some() && self.queues.is_turn(member, ticket);
+        !is_turn && self.check_open().is_ok() && check_size(size).is_ok()
     }
 
-    /// Queues the answer to a request. Returns `None` if there is no room.
+    pub(super) fn leave_line(&mut self, member: UserName, ticket: &mut Option<Ticket>) {
+        if let Some(ticket) = ticket.take() {
+            self.queues.leave_line(member, ticket);
+            // It may be the next call's turn.
+            self.needs_turn = true;
+        }
+    }
+
+    /// Has a call woken with the first view, or at its deadline.
+    pub(super) fn await_view(&mut self, deadline: Instant, waker: &Waker) {
+        self.joiners.add(waker);
+        if self.joiners_deadline.is_none_or(|first| deadline < first) {
+            self.joiners_deadline = Some(deadline);
+            self.needs_turn = true;
+        }
+    }
+
+    /// Queues a message to one member.
+    pub(in crate::node) fn push_direct(&mut self, to: UserName, message: &[u8]) -> Result<(), GroupError> {
+        self.check_open()?;
+        check_size(message.len())?;
+        let member = self.member(to)?;
+        self.accept(to, Receiver::Member(member), DirectKind::Message, message);
+        Ok(())
+    }
+
+    /// Queues the answer to a request. One that cannot be sent declines it.
     pub(in crate::node) fn push_answer(
         &mut self,
         request: &Request,
         answer: &[u8],
-    ) -> Result<Option<()>, GroupError> {
+    ) -> Result<(), GroupError> {
         self.check_open()?;
-        check_size(answer)?;
-        Ok(self.queue_direct(Receiver::Asker(request.node, request.number), answer))
-    }
-
-    fn queue_direct(&mut self, to: Receiver, content: &[u8]) -> Option<()> {
-        if self.direct.len() >= QUEUE_MESSAGES || self.direct_bytes >= OUTBOX_BYTES {
-            return None;
+        if let Err(error) = check_size(answer.len()) {
+            let reason = format!("its answer cannot be sent, because {error}");
+            self.refuse((request.from, request.node), request.number, &reason);
+            return Err(error);
         }
-        self.needs_turn |= self.direct.is_empty();
-        let next_request = self.requests.next_number();
-        self.direct.push_back(Outgoing { to, content: Bytes::copy_from_slice(content), next_request });
-        self.direct_bytes += content.len();
-        self.accepted.1 += 1;
-        Some(())
+        self.accept(request.from, Receiver::Asker(request.node), DirectKind::Answer(request.number), answer);
+        Ok(())
     }
 
-    /// Queues a request to one member.
-    pub(in crate::node) fn ask(&mut self, to: UserName, request: &[u8]) -> Result<Asked, GroupError> {
-        self.check_open()?;
-        check_size(request)?;
-        let (member, view) = self.member(to)?;
-        self.needs_turn = true;
-        Ok(vec![(to, self.requests.ask(member, view, Bytes::copy_from_slice(request), None))])
-    }
-
-    /// Queues a request to each other member.
-    pub(in crate::node) fn ask_all(
+    /// Queues the refusal of a request. A long reason is cut.
+    pub(in crate::node) fn push_refusal(
         &mut self,
-        request: &[u8],
-        deadline: Instant,
-    ) -> Result<Asked, GroupError> {
+        request: &Request,
+        reason: &str,
+    ) -> Result<(), GroupError> {
         self.check_open()?;
-        check_size(request)?;
-        let Some(view) = &self.view else { return Ok(Asked::new()) };
-        self.needs_turn = true;
-        let request = Bytes::copy_from_slice(request);
-        let others = view.members.iter().filter(|member| member.id != self.me);
-        Ok(others
-            .map(|&to| (to.name, self.requests.ask(to, view.id, request.clone(), Some(deadline))))
-            .collect())
+        let reason = &reason.as_bytes()[..reason.len().min(MESSAGE_MAX)];
+        let kind = DirectKind::Refusal(request.number);
+        self.accept(request.from, Receiver::Asker(request.node), kind, reason);
+        Ok(())
     }
 
-    /// Returns the member with this name, and the current view.
-    fn member(&self, name: UserName) -> Result<(ViewMember, ViewId), GroupError> {
-        let find =
-            |view: &ViewInfo| Some((*view.members.iter().find(|member| member.name == name)?, view.id));
-        self.view.as_ref().and_then(find).ok_or(GroupError::NoSuchMember { group: self.group, member: name })
+    /// Queues a message for which flushing and leaving wait.
+    fn accept(&mut self, name: UserName, to: Receiver, kind: DirectKind, content: &[u8]) {
+        self.accepted.1 += 1;
+        let message = Outgoing { number: Some(self.accepted.1), ..self.outgoing(to, kind, content) };
+        self.needs_turn |= self.queues.push(name, message);
+    }
+
+    pub(super) fn push_request(&mut self, to: ViewMember, number: RequestNumber, content: &[u8]) {
+        let request = self.outgoing(Receiver::Member(to), DirectKind::Request(number), content);
+        self.needs_turn |= self.queues.push(to.name, request);
+    }
+
+    /// Declines a request without the application.
+    pub(super) fn refuse(
+        &mut self,
+        (from, node): (UserName, Incarnation),
+        number: RequestNumber,
+        reason: &str,
+    ) {
+        let refusal = self.outgoing(Receiver::Asker(node), DirectKind::Refusal(number), reason.as_bytes());
+        self.queues.push_own(from, refusal);
+        self.needs_turn = true;
+    }
+
+    /// Takes back the requests that have just ended without a word from their members.
+    pub(super) fn withdraw_abandoned(&mut self) {
+        for Abandoned { to, number, is_sent } in self.requests.take_abandoned() {
+            if is_sent {
+                let withdrawal = self.outgoing(Receiver::Member(to), DirectKind::Withdrawal(number), &[]);
+                self.queues.push_own(to.name, withdrawal);
+            } else {
+                self.queues.remove_request(to.name, number);
+            }
+            self.needs_turn = true;
+        }
+    }
+
+    fn outgoing(&self, to: Receiver, kind: DirectKind, content: &[u8]) -> Outgoing {
+        Outgoing { to, kind, payload: self.tag.encode(kind, content), number: None }
+    }
+
+    pub(super) fn members(&self) -> impl Iterator<Item = ViewMember> {
+        self.view.iter().flat_map(|view| &view.members).copied()
+    }
+
+    /// Returns the member of the current view who has this name.
+    pub(super) fn member(&self, name: UserName) -> Result<ViewMember, GroupError> {
+        let member = self.members().find(|member| member.name == name);
+        member.ok_or(GroupError::NoSuchMember { group: self.group, member: name })
+    }
+
+    pub(super) fn others(&self) -> Vec<ViewMember> {
+        self.members().filter(|member| member.id != self.me).collect()
     }
 
     /// Whether so much has been taken that waking the senders pays.
     pub(super) fn has_much_room(&self) -> bool {
-        let is_short = self.messages.len() <= QUEUE_MESSAGES / 2 || self.messages.size() <= OUTBOX_BYTES / 2;
-        is_short && self.direct.len() <= QUEUE_MESSAGES / 2 && self.direct_bytes <= OUTBOX_BYTES / 2
+        self.messages.len() <= QUEUE_MESSAGES / 2 || self.messages.size() <= OUTBOX_BYTES / 2
     }
 
     /// Returns `Some` once the first messages need no more care. The first call sets `upto` to all that are accepted.
@@ -186,7 +233,10 @@ impl Outbox {
 
     /// Leaves the group after the messages.
     pub(in crate::node) fn leave(&mut self) {
-        self.needs_turn |= !std::mem::replace(&mut self.is_leaving, true);
+        if self.leaving.is_none() {
+            self.leaving = Some(GroupError::Left(self.group));
+            self.needs_turn = true;
+        }
     }
 
     /// Leaves the group because the node is closing.
@@ -217,7 +267,17 @@ impl Outbox {
     pub(super) fn wake_all(&mut self, woken: &mut Vec<Waker>) {
         self.senders.wake(woken);
         self.finishers.wake(woken);
-        self.slots.wake_all(woken);
+        self.joiners.wake(woken);
+        self.queues.wake_all(woken);
+        self.requests.wake_all(woken);
+    }
+
+    /// Frees what bursts have left behind, and forgets the wakers of dropped calls. Calls that still wait come back.
+    pub(super) fn tidy(&mut self, woken: &mut Vec<Waker>) {
+        self.senders.wake(woken);
+        self.finishers.wake(woken);
+        self.joiners.wake(woken);
+        self.queues.tidy();
     }
 
     /// Returns whether the node's thread must be woken, once.
@@ -228,67 +288,9 @@ impl Outbox {
 }
 
 #[inline]
-fn check_size(message: &[u8]) -> Result<(), GroupError> {
-    match message.len() {
+pub(super) fn check_size(size: usize) -> Result<(), GroupError> {
+    match size {
         1..=MESSAGE_MAX => Ok(()),
-        len => Err(GroupError::Size(len)),
-    }
-}
-
-/// The thing that a call waits for.
-#[derive(Clone, Copy, Debug)]
-pub(in crate::node) enum Awaits {
-    Room,
-    Members,
-}
-
-/// One call's wait at an outbox. The node's thread watches over it until it ends or is dropped.
-#[derive(Debug)]
-pub(in crate::node) struct Attempt<'a> {
-    outbox: &'a Shared<Outbox>,
-    awaits: Awaits,
-    /// The number of jams when the wait began.
-    since: Option<u64>,
-}
-
-impl Attempt<'_> {
-    #[inline]
-    pub(in crate::node) fn new(outbox: &Shared<Outbox>, awaits: Awaits) -> Attempt<'_> {
-        Attempt { outbox, awaits, since: None }
-    }
-
-    /// Tries `step`, and waits if it returns `None`. Also returns whether the node's thread must be woken.
-    #[inline]
-    pub(in crate::node) fn poll<T>(
-        &mut self,
-        cx: &Context<'_>,
-        is_sole: impl FnOnce() -> bool,
-        step: impl FnOnce(&mut Outbox) -> Result<Option<T>, GroupError>,
-    ) -> (Poll<Result<T, GroupError>>, bool) {
-        let mut outbox = self.outbox.lock();
-        let jam =
-            |outbox: &Outbox| self.since.filter(|&since| since < outbox.jam.0).and(outbox.jam.1.clone());
-        if let Some(result) = step(&mut outbox).transpose().or_else(|| jam(&outbox).map(Err)) {
-            outbox.blocked.0 -= usize::from(self.since.take().is_some());
-            return (Poll::Ready(result), outbox.take_needs_turn());
-        }
-        let is_new = self.since.is_none();
-        self.since.get_or_insert(outbox.jam.0);
-        let sender = BlockedSender { waker: cx.waker().clone(), is_sole: is_sole() };
-        outbox.blocked = (outbox.blocked.0 + usize::from(is_new), Some(sender));
-        match self.awaits {
-            Awaits::Room => outbox.senders.add(cx.waker()),
-            Awaits::Members => outbox.finishers.add(cx.waker()),
-        }
-        (Poll::Pending, is_new)
-    }
-}
-
-impl Drop for Attempt<'_> {
-    #[inline]
-    fn drop(&mut self) {
-        if self.since.is_some() {
-            self.outbox.lock().blocked.0 -= 1;
-        }
+        _ => Err(GroupError::Size(size)),
     }
 }

@@ -8,12 +8,14 @@ use super::*;
 use crate::base::limits::{DELIVERIES_MAX, FRAGMENT_MAX, SUSPECT_AFTER, UNDELIVERED_MAX};
 use crate::endpoint::{Config, DirectKind};
 use crate::node::call::unparker;
-use crate::node::limits::patience;
-use crate::node::{Direct, GroupEvent};
+use crate::node::limits::{PEOPLE_WAIT, patience};
+use crate::node::{Direct, GroupEvent, Request};
 use crate::order::Order;
 
 const ORDERS: [Order; 4] = [Order::Fifo, Order::Causal, Order::Total, Order::Safe];
 const STEP: Duration = Duration::from_millis(5);
+
+type Ask = Asking<'static, fn(bool)>;
 
 struct Net {
     now: Instant,
@@ -123,10 +125,33 @@ impl Net {
     }
 
     /// Polls a call of [`Group::ask`](crate::Group::ask).
-    fn ask(&self, asking: &mut Asking<'_>, to: usize, request: &[u8]) -> Poll<Option<Bytes>> {
-        let (answers, _) =
-            asking.poll(&Context::from_waker(&self.thread), |outbox| outbox.ask(user(to), request));
-        answers.map(|answers| answers.unwrap().remove(&user(to)).unwrap())
+    fn ask(&self, asking: &mut Ask, request: &[u8]) -> Poll<Result<Bytes, GroupError>> {
+        let outcomes = asking.poll(&Context::from_waker(&self.thread), || self.now, request);
+        outcomes.map(|outcomes| outcomes?.pop_first().unwrap().1)
+    }
+
+    /// Returns the first node's call that asks a member.
+    fn asking(&self, to: usize) -> Ask {
+        Asking::new(self.outboxes[0], Asked::One(user(to)), |_| ())
+    }
+
+    /// Tries a call of [`Group::send_to`](crate::Group::send_to) once. Returns whether it was its turn.
+    fn send_to(&self, to: usize, message: &[u8]) -> bool {
+        let mut attempt = Attempt::new(self.outboxes[0], Awaits::Turn(user(to), message.len()));
+        let step = |outbox: &mut Outbox| outbox.push_direct(user(to), message).map(Some);
+        attempt.poll(&Context::from_waker(&self.thread), || false, step).0.map(Result::unwrap).is_ready()
+    }
+
+    fn requests(&mut self, n: usize) -> Vec<Request> {
+        let request = |event| if let GroupEvent::Request(request) = event { Some(request) } else { None };
+        self.group_events(n).into_iter().filter_map(request).collect()
+    }
+
+    fn pass(&mut self, time: Duration) {
+        let until = self.now + time;
+        while self.now < until {
+            self.step();
+        }
     }
 
     fn send_all(&mut self, n: usize, count: usize, size: usize) {
@@ -395,60 +420,136 @@ fn a_request_to_a_crashed_member_fails_with_the_next_view_although_no_one_reads(
         net.step();
     }
     net.nodes.pop();
-    let mut asking = Asking::new(net.outboxes[0]);
+    let mut asking = net.asking(2);
     while net.outboxes[0].lock().view.as_ref().unwrap().members.len() == 3 {
-        assert_eq!(net.ask(&mut asking, 2, b"?"), Poll::Pending);
+        assert_eq!(net.ask(&mut asking, b"?"), Poll::Pending);
         net.step();
     }
-    assert_eq!(net.ask(&mut asking, 2, b"?"), Poll::Ready(None));
+    let gone = GroupError::Unanswered { group: lobby(), member: user(2) };
+    assert_eq!(net.ask(&mut asking, b"?"), Poll::Ready(Err(gone)));
 }
 
 #[test]
-fn requests_that_no_one_reads_take_bounded_memory_and_hold_up_none_to_others() {
-    const SIZE: usize = 10_000;
+fn a_member_who_reads_nothing_gets_few_copies_and_holds_up_no_other() {
+    static LARGE: [u8; 60_000] = [1; 60_000];
     let mut net = Net::with_handles(3);
-    for _ in 0..1_000 {
-        let mut dropped = Asking::new(net.outboxes[0]);
-        assert_eq!(net.ask(&mut dropped, 1, &[1; SIZE]), Poll::Pending);
+    let mut stuck = Vec::from_iter((0..2_000).map(|_| net.asking(1)));
+    for _ in 0..100 {
+        assert!(stuck.iter_mut().all(|asking| net.ask(asking, &LARGE).is_pending()));
         net.step();
     }
-    assert_eq!(net.outboxes[0].lock().requests.entries(), 0);
+    assert!(!net.send_to(1, b"behind them"));
 
-    let [mut stuck, mut asking] = [(); 2].map(|()| Asking::new(net.outboxes[0]));
-    assert_eq!(net.ask(&mut stuck, 1, &[1; SIZE]), Poll::Pending);
-    while net.ask(&mut asking, 2, b"?") != Poll::Ready(Some("!".into())) {
-        for event in net.group_events(2) {
-            if let GroupEvent::Request(request) = event {
-                net.outboxes[2].lock().push_answer(&request, b"!").unwrap();
-            }
+    assert!(net.send_to(2, b"hello"));
+    let mut asking = net.asking(2);
+    while net.ask(&mut asking, b"?") != Poll::Ready(Ok("!".into())) {
+        for request in net.requests(2) {
+            net.outboxes[2].lock().push_answer(&request, b"!").unwrap();
         }
         net.step();
     }
-    let unread = net.group_events(1).iter().filter(|event| matches!(event, GroupEvent::Request(_))).count();
-    assert!((1..=UNDELIVERED_MAX * FRAGMENT_MAX / SIZE + 1).contains(&unread), "{unread}");
+
+    // Without its call, a request arrives only if it has been copied.
+    stuck.into_iter().for_each(std::mem::forget);
+    let mut copies = 0;
+    for _ in 0..200 {
+        copies += net.requests(1).len();
+        net.step();
+    }
+    assert!((1..=2 * UNDELIVERED_MAX * FRAGMENT_MAX / LARGE.len()).contains(&copies), "{copies}");
 }
 
 #[test]
 fn a_request_keeps_its_place_among_the_messages_to_its_member() {
     let mut net = Net::with_handles(2);
-    let send = |net: &Net| net.outboxes[0].lock().push_direct(user(1), &[1; 60_000]).unwrap().is_some();
     let mut sent = 0;
     for _ in 0..200 {
-        sent += usize::from(send(&net));
+        sent += usize::from(net.send_to(1, &[1; 60_000]));
         net.step();
     }
-    assert!(sent < 200, "some messages wait in the outbox");
-    let mut asking = Asking::new(net.outboxes[0]);
-    assert_eq!(net.ask(&mut asking, 1, b"?"), Poll::Pending);
+    assert!(sent < 200, "the queue is full");
+    let mut asking = net.asking(1);
+    assert_eq!(net.ask(&mut asking, b"?"), Poll::Pending);
     let mut read = Vec::new();
     while read.len() <= sent {
-        send(&net);
+        net.send_to(1, b"later");
+        assert_eq!(net.ask(&mut asking, b"?"), Poll::Pending);
         net.step();
-        read.extend(
-            net.group_events(1)
-                .into_iter()
-                .filter(|it| matches!(it, GroupEvent::Direct(_) | GroupEvent::Request(_))),
-        );
+        let events = net.group_events(1).into_iter();
+        read.extend(events.filter(|it| matches!(it, GroupEvent::Direct(_) | GroupEvent::Request(_))));
     }
     assert!(matches!(read[sent], GroupEvent::Request(_)));
+}
+
+#[test]
+fn requests_whose_askers_have_given_up_leave_the_inbox_and_make_room() {
+    let mut net = Net::with_handles(2);
+    for _ in 0..2 * UNDELIVERED_MAX {
+        let mut dropped = net.asking(1);
+        assert_eq!(net.ask(&mut dropped, &[1; 1_000]), Poll::Pending);
+        net.step();
+    }
+    let mut kept = net.asking(1);
+    assert_eq!(net.ask(&mut kept, b"kept"), Poll::Pending);
+    net.pass(Duration::from_secs(1));
+    assert_eq!(net.outboxes[0].lock().requests.len(), 1);
+    assert_eq!(Vec::from_iter(net.requests(1).into_iter().map(|it| it.payload)), ["kept"]);
+}
+
+#[test]
+fn a_withdrawn_request_is_confirmed_with_the_message_before_it() {
+    let mut net = Net::with_handles(2);
+    assert!(net.send_to(1, b"first"));
+    let mut asking = net.asking(1);
+    assert_eq!(net.ask(&mut asking, b"?"), Poll::Pending);
+    net.pass(Duration::from_secs(1));
+    drop(asking);
+    net.pass(Duration::from_secs(1));
+    assert!(net.nodes[0].endpoint.has_unconfirmed());
+    assert_eq!(net.requests(1), []);
+    net.pass(Duration::from_secs(1));
+    assert!(!net.nodes[0].endpoint.has_unconfirmed());
+}
+
+#[test]
+fn the_request_of_a_member_who_has_crashed_leaves_the_inbox() {
+    let mut net = Net::with_handles(2);
+    let mut asking = Asking::new(net.outboxes[1], Asked::One(user(0)), (|_| ()) as fn(bool));
+    assert_eq!(net.ask(&mut asking, b"?"), Poll::Pending);
+    net.pass(Duration::from_secs(1));
+    net.nodes.pop();
+    net.pass(3 * SUSPECT_AFTER);
+    assert_eq!(net.requests(0), []);
+}
+
+#[test]
+fn a_messenger_and_a_program_without_a_handle_decline_at_once() {
+    for (messenger, words) in [(Some(1), "a person's messenger"), (None, "answers no requests")] {
+        let mut net = Net::start(2, Order::Causal, messenger, false);
+        // Only a handle gets answers, but that is all that the asker needs of one.
+        net.nodes[0].stays[0].audience = Some(Audience::default());
+        let mut asking = net.asking(1);
+        assert_eq!(net.ask(&mut asking, b"?"), Poll::Pending);
+        net.pass(Duration::from_millis(100));
+        let Poll::Ready(Err(GroupError::Declined { member, reason })) = net.ask(&mut asking, b"?") else {
+            panic!()
+        };
+        assert!(member == user(1) && reason.contains(words), "{reason}");
+    }
+}
+
+#[test]
+fn people_do_not_wait_for_a_program_that_only_sends_but_programs_do() {
+    for (messenger, has_handles) in [(Some(1), true), (Some(1), false), (None, true)] {
+        let mut net = Net::start(2, Order::Causal, messenger, has_handles);
+        let began = net.now;
+        let mut result = Ok(None);
+        while result.is_ok() && net.now - began < 2 * PEOPLE_WAIT {
+            result = net.outboxes[0].lock().push(&[b"21 degrees"]);
+            net.group_events(1);
+            net.step();
+        }
+        let removed = GroupError::Removed { group: lobby(), time: PEOPLE_WAIT };
+        assert_eq!(result.err(), messenger.map(|_| removed));
+    }
 }

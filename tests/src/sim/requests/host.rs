@@ -1,98 +1,77 @@
-//! A host that asks and answers as the queues of a `Node` do, and checks how each of its requests ends.
+//! A host whose application uses the queues of a `Node`. It asks, answers and sends, and checks how each call ends.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::task::Poll;
 use std::time::Duration;
 
 use bytes::Bytes;
-use decury::base::id::{GroupName, Incarnation, MemberId, MessageId};
+use decury::base::id::{GroupName, Incarnation, MemberId, UserName};
 use decury::base::limits::MESSAGE_MAX;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
-use decury::endpoint::{
-    Config, Delivery, DirectKind, Endpoint, Event, Opening, RequestNumber, Requests, SendError, Tag, ViewInfo,
-};
+use decury::endpoint::{Config, DirectKind, Endpoint, Event, Opening, RequestNumber, Tag, ViewMember};
 use decury::machine::{Machine, Wakeup};
+use decury::rig::{Asked, QueuedGroup, QueuedNode};
+use decury::{GroupError, GroupEvent, Request};
 
+use super::calls::Call;
+use super::journal::{self, Fate, Journal, Phase, Treatment, reply_of, serial_of};
 use crate::sim::HostId;
 use crate::sim::checks::Violation;
-use crate::sim::people::Reached;
 use crate::sim::program::{Boot, HostContext, HostProgram, UserCommand};
 
 /// A broken promise, and how it is broken.
 type Broken = (&'static str, String);
+type Outcome = Result<Bytes, GroupError>;
+type AskCall = Call<Question, Result<BTreeMap<UserName, Outcome>, GroupError>>;
+type SendCall = Call<Sending, Result<(), GroupError>>;
+
+/// The number of large calls that a host lets wait for the deaf member. They are more than its queue and their line take.
+const FLOOD: usize = 60;
 
 pub(super) fn group() -> GroupName {
     "g".parse().unwrap_or_else(|error| unreachable!("{error}"))
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Phase {
-    #[default]
-    Faulty,
-    /// No one begins a request.
-    Quiet,
-    /// Each new request must get its answer.
-    Healthy,
-}
-
-/// A request that its caller waits for.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Call {
-    /// Unique in the run. The request's content begins with it.
+/// What the caller knows of a call with requests.
+#[derive(Clone, Debug)]
+struct Question {
     serial: u64,
-    to: MemberId,
+    to: Vec<ViewMember>,
     deadline: Option<Instant>,
     must_succeed: bool,
 }
 
-/// What all hosts of a run share.
-#[derive(Debug, Default)]
-pub(super) struct Journal {
-    pub(super) phase: Phase,
-    /// The calls of each host's current stay.
-    pub(super) waiting: BTreeMap<HostId, BTreeMap<RequestNumber, Call>>,
-    pub(super) view_sizes: BTreeMap<HostId, usize>,
-    pub(super) answers: u64,
-    pub(super) reached: Reached,
-    serials: u64,
-    /// The requests that no one has read, each with the node that it is for, and whether that one will answer.
-    unread: BTreeMap<u64, (Incarnation, bool)>,
-    hosts: BTreeMap<Incarnation, HostId>,
+#[derive(Clone, Copy, Debug)]
+struct Sending {
+    to: UserName,
+    must_succeed: bool,
 }
 
-impl Journal {
-    fn reach(&mut self, situation: &'static str) {
-        *self.reached.entry(situation).or_default() += 1;
-    }
-
-    fn calls(&mut self, host: HostId) -> &mut BTreeMap<RequestNumber, Call> {
-        self.waiting.entry(host).or_default()
-    }
-}
-
-/// Returns the one true answer of a node to a request.
-fn answer_of(node: Incarnation, serial: u64) -> Bytes {
-    [node.0.to_le_bytes(), serial.to_le_bytes()].concat().into()
-}
-
-#[derive(Clone)]
 pub(super) struct RequestHost {
     host: HostId,
     journal: Rc<RefCell<Journal>>,
     opening: Opening,
-    endpoint: Endpoint,
-    requests: Requests,
-    view: Option<ViewInfo>,
+    node: QueuedNode,
+    group: QueuedGroup,
+    members: Vec<ViewMember>,
     rng: Rng,
-    ask_at: Instant,
-    /// The private messages that are not confirmed, each with the request that it has.
-    arrivals: VecDeque<(MessageId, Option<(RequestNumber, Bytes)>)>,
-    /// The application reads no request before this time.
+    act_at: Instant,
+    /// The application reads nothing before this time.
     busy_until: Instant,
-    answers: VecDeque<(Incarnation, RequestNumber, Bytes)>,
+    questions: Vec<AskCall>,
+    sendings: Vec<SendCall>,
+    /// The serial numbers of the requests that have arrived.
+    arrived: BTreeMap<(Incarnation, RequestNumber), u64>,
+    /// The serial number of the last message or request that it has read from each member.
+    last_read: BTreeMap<UserName, u64>,
+    flooded: usize,
+}
+
+fn name_of(host: HostId) -> UserName {
+    host.to_string().parse().unwrap_or_else(|error| unreachable!("{error}"))
 }
 
 impl RequestHost {
@@ -102,8 +81,6 @@ impl RequestHost {
         opening: Opening,
         journal: Rc<RefCell<Journal>>,
     ) -> RequestHost {
-        journal.borrow_mut().hosts.insert(boot.incarnation(), boot.host);
-        journal.borrow_mut().calls(boot.host).clear();
         journal.borrow_mut().view_sizes.insert(boot.host, 0);
         let mut config =
             Config { protection: boot.protection, seed: boot.seed, ..Config::new(boot.name, [0; 32]) };
@@ -112,232 +89,355 @@ impl RequestHost {
         for peer in (0..hosts).map(HostId).filter(|&peer| peer != boot.host) {
             endpoint.add_peer(boot.now, peer.address());
         }
+        let mut node = QueuedNode::new(boot.now, endpoint);
         RequestHost {
             host: boot.host,
             journal,
             opening,
-            requests: open(&mut endpoint, boot.now, opening),
-            endpoint,
-            view: None,
+            group: open(&mut node, boot.now, opening),
+            node,
+            members: Vec::new(),
             rng: Rng::from_seed(boot.seed),
-            ask_at: boot.now,
-            arrivals: VecDeque::new(),
+            act_at: boot.now,
             busy_until: boot.now,
-            answers: VecDeque::new(),
+            questions: Vec::new(),
+            sendings: Vec::new(),
+            arrived: BTreeMap::new(),
+            last_read: BTreeMap::new(),
+            flooded: 0,
         }
     }
 
-    fn tag(&self, sender: Incarnation) -> Tag {
-        Tag::new(self.opening.id(group()), self.opening.key, sender)
+    fn me(&self) -> Incarnation {
+        self.node.endpoint().incarnation()
     }
 
     /// Returns whether anything has happened.
     fn turn(&mut self, now: Instant, journal: &mut Journal) -> Result<bool, Broken> {
-        let mut has_worked = self.receive(now, journal);
-        let view = self.endpoint.view(group());
-        let is_new = view != self.view;
-        if is_new {
-            self.requests.handle_view(&self.endpoint);
-            journal.view_sizes.insert(self.host, view.as_ref().map_or(0, |view| view.members.len()));
-            self.view = view;
-        }
-        self.requests.handle_timeout(now);
-        self.finish(now, journal)?;
-        self.check_waiting(now, journal)?;
-
-        if self.ask_at <= now {
-            self.ask_at = now + self.rng.between(Duration::from_millis(1), Duration::from_millis(400));
-            self.ask(now, journal);
-        }
-        has_worked |= self.read(now, journal)?;
-        has_worked |= self.send(now);
+        let mut has_worked = self.run_node(now, journal);
+        let members = self.node.endpoint().view(group()).map(|view| view.members).unwrap_or_default();
         // A newcomer who asks at once can be ahead of the others.
-        if is_new {
-            self.ask_at = now;
+        if members != self.members {
+            journal.view_sizes.insert(self.host, members.len());
+            self.members = members;
+            self.act_at = now;
         }
-        Ok(has_worked || is_new)
+        has_worked |= self.poll_calls(now, journal)?;
+        self.check_waiting(now, journal)?;
+        if self.act_at <= now {
+            self.act_at = now + self.rng.between(Duration::from_millis(1), Duration::from_millis(400));
+            self.act(now, journal);
+            has_worked = true;
+        }
+        Ok(self.read(now, journal)? || has_worked)
     }
 
-    fn receive(&mut self, now: Instant, journal: &mut Journal) -> bool {
-        let mut has_any = false;
-        while let Some(event) = self.endpoint.poll_private() {
-            has_any = true;
-            match event {
-                Event::Private { id, payload, .. } => {
-                    let node = id.sender.incarnation;
-                    let request = match self.tag(node).decode(&payload) {
-                        Some((DirectKind::Request(number), content)) => Some((number, content)),
-                        Some((DirectKind::Answer(number), content)) => {
-                            self.requests.handle_answer(node, number, content);
-                            None
-                        }
-                        other => unreachable!("no member sends {other:?}"),
-                    };
-                    self.arrivals.push_back((id, request));
+    /// Does the work of the node's thread, and notes which requests and withdrawals arrive.
+    fn run_node(&mut self, now: Instant, journal: &mut Journal) -> bool {
+        let (me, opening) = (self.me(), self.opening);
+        self.node.turn(now, |event| {
+            let Event::Private { id, payload, .. } = event else { return };
+            let from = id.sender.incarnation;
+            match Tag::new(opening.id(group()), opening.key, from).decode(payload) {
+                Some((DirectKind::Request(number), content)) => {
+                    self.arrived.insert((from, number), serial_of(&content));
+                    journal.fates.entry((serial_of(&content), me)).or_insert(Fate::Unread);
+                    journal.latest.insert(from, (number, me));
                 }
-                Event::Unconfirmed { ids, .. } => self.requests.handle_unconfirmed(&ids),
+                Some((DirectKind::Withdrawal(number), _)) => {
+                    if let Some(serial) = self.arrived.remove(&(from, number))
+                        && journal.fates.get(&(serial, me)) == Some(&Fate::Unread)
+                    {
+                        journal.fates.insert((serial, me), Fate::Withdrawn);
+                        journal.reach("requests withdrawn unread");
+                    }
+                }
                 _ => {}
             }
-        }
-        while let Some(delivery) = self.endpoint.poll_group(group()) {
-            has_any = true;
-            if let Delivery::Event(Event::Left { .. } | Event::Refused { .. }) = delivery {
-                // The end of a stay fails its calls.
-                journal.calls(self.host).clear();
-                journal.reach("new stays");
-                self.requests = open(&mut self.endpoint, now, self.opening);
-            }
-        }
-        has_any
+        })
     }
 
-    /// Judges the requests that have ended.
-    fn finish(&mut self, now: Instant, journal: &mut Journal) -> Result<(), Broken> {
-        while let Some((number, answer)) = self.requests.poll_ended() {
-            let Some(call) = journal.calls(self.host).remove(&number) else {
-                return Err(("a request ends once", format!("no one waits for {number:?}")));
-            };
-            match answer {
-                Some(answer) if answer == answer_of(call.to.incarnation, call.serial) => journal.answers += 1,
-                Some(answer) => {
-                    return Err(("an answer is its member's", format!("{call:?} gets {answer:?}")));
+    /// Returns whether any call was woken.
+    fn poll_calls(&mut self, now: Instant, journal: &mut Journal) -> Result<bool, Broken> {
+        let has_any = self.questions.iter().any(Call::is_woken) || self.sendings.iter().any(Call::is_woken);
+        for mut call in std::mem::take(&mut self.questions) {
+            match call.poll() {
+                Poll::Pending => self.questions.push(call),
+                Poll::Ready(Ok(outcomes)) => self.judge_all(now, &call.note, &outcomes, journal)?,
+                Poll::Ready(Err(error)) if call.note.must_succeed => {
+                    return Err(("requests get answers", format!("{:?} fails: {error}", call.note)));
                 }
-                None if call.must_succeed => return Err(("requests get answers", format!("{call:?} fails"))),
-                None if call.deadline.is_some_and(|at| at <= now) => journal.reach("requests out of time"),
-                None if self.is_member(call.to) => journal.reach("failed requests to members in the view"),
-                None => journal.reach("failed requests to former members"),
+                Poll::Ready(Err(_)) => journal.reach("failed calls"),
             }
+        }
+        for mut call in std::mem::take(&mut self.sendings) {
+            match call.poll() {
+                Poll::Pending => self.sendings.push(call),
+                Poll::Ready(Err(error)) if call.note.must_succeed => {
+                    return Err(("no one holds up another", format!("{:?} fails: {error}", call.note)));
+                }
+                Poll::Ready(_) => {}
+            }
+        }
+        Ok(has_any)
+    }
+
+    fn judge_all(
+        &self,
+        now: Instant,
+        question: &Question,
+        outcomes: &BTreeMap<UserName, Outcome>,
+        journal: &mut Journal,
+    ) -> Result<(), Broken> {
+        for to in &question.to {
+            let Some(outcome) = outcomes.get(&to.name) else {
+                return Err(("a request ends once", format!("{question:?} has no outcome for {}", to.name)));
+            };
+            self.judge(now, question, to.id, outcome, journal)?;
+        }
+        Ok(())
+    }
+
+    /// Checks that a request has ended with the first word of its member, or else for a reason.
+    fn judge(
+        &self,
+        now: Instant,
+        question: &Question,
+        to: MemberId,
+        outcome: &Outcome,
+        journal: &mut Journal,
+    ) -> Result<(), Broken> {
+        let fate = journal.fates.get(&(question.serial, to.incarnation)).copied();
+        let reply = reply_of(to.incarnation, question.serial);
+        let broken = |promise| Err((promise, format!("{question:?} gets {outcome:?} after {fate:?}")));
+        match (outcome, fate) {
+            (Ok(answer), Some(Fate::Read(Treatment::Answer))) if *answer == reply => journal.answers += 1,
+            (Ok(_), _) => return broken("an answer is its member's"),
+            (Err(GroupError::Declined { reason, .. }), Some(Fate::Read(Treatment::Decline)))
+                if *reason == reply =>
+            {
+                journal.reach("declined requests")
+            }
+            (Err(GroupError::Declined { reason, .. }), Some(Fate::Read(Treatment::Overflow)))
+                if reason.contains("65537") =>
+            {
+                journal.reach("answers that are too large")
+            }
+            (Err(GroupError::Declined { .. }), _) => return broken("a refusal is its member's"),
+            _ if question.must_succeed => return broken("requests get answers"),
+            _ if question.deadline.is_some_and(|at| at <= now) => journal.reach("requests out of time"),
+            _ if self.is_member(to) => journal.reach("failed requests to members in the view"),
+            _ => journal.reach("failed requests to former members"),
         }
         Ok(())
     }
 
     fn is_member(&self, id: MemberId) -> bool {
-        self.view.iter().flat_map(|view| &view.members).any(|member| member.id == id)
+        self.members.iter().any(|member| member.id == id)
     }
 
     fn check_waiting(&self, now: Instant, journal: &mut Journal) -> Result<(), Broken> {
-        let calls = journal.calls(self.host);
-        if let Some(call) = calls.values().find(|call| !self.is_member(call.to)) {
-            return Err(("a request fails with the next view", format!("{call:?} waits in {:?}", self.view)));
+        let questions = || self.questions.iter().map(|call| &call.note);
+        if let Some(question) = questions().find(|it| !it.to.iter().any(|to| self.is_member(to.id))) {
+            return Err((
+                "a request fails with the next view",
+                format!("{question:?} waits in {:?}", self.members),
+            ));
         }
-        if let Some(call) = calls.values().find(|call| call.deadline.is_some_and(|at| at <= now)) {
-            return Err(("a request fails at its deadline", format!("{call:?} still waits")));
+        if let Some(question) = questions().find(|it| it.deadline.is_some_and(|at| at <= now)) {
+            return Err(("a request fails at its deadline", format!("{question:?} still waits")));
         }
-        // A request is open, and may be unsent and have a deadline.
-        if self.requests.entries() > 3 * calls.len() {
-            return Err(("bounded memory", format!("{} calls hold {:?}", calls.len(), self.requests)));
+        let (requests, held) = (questions().map(|it| it.to.len()).sum(), self.group.requests());
+        if held > requests {
+            return Err((
+                "a request ends once",
+                format!("{requests} requests wait, and the node holds {held}"),
+            ));
         }
+        let is_deaf = |name| journal.deaf.map(name_of) == Some(name);
+        let asking = questions().filter(|it| !it.to.iter().any(|to| is_deaf(to.name))).count();
+        let sending = self.sendings.iter().filter(|call| !is_deaf(call.note.to)).count();
+        let is_blocked = self.sendings.len() > sending;
+        journal.waiting.insert(self.host, asking + sending);
+        *journal.blocked.entry(self.host).or_default() |= is_blocked;
         Ok(())
     }
 
-    fn ask(&mut self, now: Instant, journal: &mut Journal) {
-        let me = self.endpoint.incarnation();
-        let Some(view) = self.view.as_ref().filter(|_| journal.phase != Phase::Quiet) else { return };
+    /// Lets the application begin some calls, and give up on one.
+    fn act(&mut self, now: Instant, journal: &mut Journal) {
+        if journal.phase == Phase::Quiet || journal.deaf == Some(self.host) {
+            return;
+        }
         let is_faulty = journal.phase == Phase::Faulty;
-        if is_faulty
-            && self.rng.chance(1, 10)
-            && let Some((number, _)) = journal.calls(self.host).pop_last()
-        {
-            self.requests.cancel(number);
+        if is_faulty && self.rng.chance(1, 4) && self.questions.pop().is_some() {
             journal.reach("cancelled requests");
         }
-        // A burst of the largest size overfills the conversation.
-        let (count, size) = if self.rng.chance(1, 200) { (12, MESSAGE_MAX) } else { (1, 8) };
-        let asked = view.members.iter().filter(|it| it.id.incarnation != me && self.rng.chance(1, 2));
-        for to in Vec::from_iter(asked.copied()).repeat(count) {
-            journal.serials += 1;
-            let serial = journal.serials;
+        let others = Vec::from_iter(self.members.iter().copied().filter(|it| it.id.incarnation != self.me()));
+        if is_faulty && !others.is_empty() && self.rng.chance(1, 4) {
             let time = self.rng.between(Duration::from_millis(1), Duration::from_secs(3));
-            let deadline = (is_faulty && self.rng.chance(1, 3)).then_some(now + time);
-            let is_answered = deadline.is_none() || self.rng.chance(1, 2);
-            journal.unread.insert(serial, (to.id.incarnation, is_answered));
-            let mut content = serial.to_le_bytes().to_vec();
-            content.resize(size, 0);
-            let number = self.requests.ask(to, view.id, content.into(), deadline);
-            journal
-                .calls(self.host)
-                .insert(number, Call { serial, to: to.id, deadline, must_succeed: !is_faulty });
+            self.ask(journal, others.clone(), Some((now, time)), 0);
+        }
+        // A burst of the largest size overfills the conversation and the queue.
+        let (count, size) = if self.rng.chance(1, 200) { (20, MESSAGE_MAX) } else { (1, 0) };
+        for to in others {
+            if journal.deaf.map(name_of) == Some(to.name) {
+                self.flood(journal, to);
+                continue;
+            }
+            for _ in 0..count {
+                match self.rng.below(4) {
+                    0 | 1 => self.ask(journal, vec![to], None, size),
+                    2 => self.send(journal, to.name, size),
+                    _ => {}
+                }
+            }
         }
     }
 
-    /// Lets the application read requests and answer them. Returns whether it has read any.
+    fn flood(&mut self, journal: &mut Journal, deaf: ViewMember) {
+        while self.flooded < FLOOD {
+            self.flooded += 1;
+            if self.flooded.is_multiple_of(2) {
+                self.send(journal, deaf.name, MESSAGE_MAX);
+            } else {
+                self.ask(journal, vec![deaf], None, MESSAGE_MAX);
+            }
+        }
+    }
+
+    /// Asks one member, or all others with a time limit.
+    fn ask(
+        &mut self,
+        journal: &mut Journal,
+        to: Vec<ViewMember>,
+        limit: Option<(Instant, Duration)>,
+        size: usize,
+    ) {
+        let serial = journal.next_serial();
+        let asked = limit.map_or(Asked::One(to[0].name), |(_, time)| Asked::Others(time));
+        let future = self.group.ask(asked, journal::content(serial, limit.is_some(), size));
+        let deadline = limit.map(|(now, time)| now + time);
+        let must_succeed = journal.phase == Phase::Healthy;
+        self.questions.push(Call::begin(Question { serial, to, deadline, must_succeed }, future));
+    }
+
+    fn send(&mut self, journal: &mut Journal, to: UserName, size: usize) {
+        let serial = journal.next_serial();
+        let must_succeed = journal.phase == Phase::Healthy && journal.deaf.map(name_of) != Some(to);
+        if must_succeed {
+            journal.unread.insert(serial);
+        }
+        let future = self.group.send_to(to, journal::content(serial, false, size));
+        self.sendings.push(Call::begin(Sending { to, must_succeed }, future));
+    }
+
+    /// Lets the application read its events. Returns whether it has read any.
     fn read(&mut self, now: Instant, journal: &mut Journal) -> Result<bool, Broken> {
-        let me = self.endpoint.incarnation();
         let mut has_read = false;
-        while self.busy_until <= now
-            && let Some((id, request)) = self.arrivals.pop_front()
-        {
+        while self.busy_until <= now && journal.deaf != Some(self.host) {
+            match self.group.try_next() {
+                Ok(None) => break,
+                Ok(Some(GroupEvent::Request(request))) => self.handle_request(now, request, journal)?,
+                Ok(Some(GroupEvent::Direct(message))) => {
+                    self.check_order(message.from, serial_of(&message.payload))?;
+                    journal.messages += u64::from(journal.unread.remove(&serial_of(&message.payload)));
+                }
+                // A message of a member's former run may follow those of the next one.
+                Ok(Some(GroupEvent::View(_))) => self.last_read.clear(),
+                Ok(Some(_)) => {}
+                Err(_) => {
+                    journal.reach("new stays");
+                    self.questions.clear();
+                    self.sendings.clear();
+                    self.group = open(&mut self.node, now, self.opening);
+                }
+            }
             has_read = true;
-            self.endpoint.accept_private(now, id);
-            let Some((number, content)) = request else { continue };
-            let serial = content.first_chunk().copied().map_or(0, u64::from_le_bytes);
-            let Some((_, is_answered)) = journal.unread.remove(&serial).filter(|&(to, _)| to == me) else {
-                return Err(("a request is read once, by its member", format!("request {serial} arrives")));
-            };
-            let asker = id.sender.incarnation;
-            let mut numbers = BTreeSet::from_iter(is_answered.then_some(number));
-            // A confused member also answers a request to another one.
-            if self.rng.chance(1, 20) {
-                let host = journal.hosts[&asker];
-                let to_others = journal.calls(host).iter().filter(|(_, call)| call.to.incarnation != me);
-                numbers.extend(to_others.map(|(&number, _)| number).take(1));
-            }
-            for number in numbers {
-                let times = if self.rng.chance(1, 20) { 2 } else { 1 };
-                self.answers.extend(vec![(asker, number, answer_of(me, serial)); times]);
-            }
-            if self.rng.chance(1, 30) {
-                self.busy_until = now + self.rng.between(Duration::ZERO, Duration::from_secs(3));
-            }
         }
         Ok(has_read)
     }
 
-    /// Returns whether the endpoint has got anything.
-    fn send(&mut self, now: Instant) -> bool {
-        let tag = self.tag(self.endpoint.incarnation());
-        let mut has_sent = false;
-        while let Some((node, number, content)) = self.answers.front()
-            && let Poll::Ready(asker) = self.endpoint.poll_asker(group(), *node)
-        {
-            let payload = tag.encode(DirectKind::Answer(*number), content);
-            if asker.is_some_and(|to| {
-                self.endpoint.send_direct(now, group(), to.id, payload) == Err(SendError::Busy)
-            }) {
-                break;
+    fn check_order(&mut self, from: UserName, serial: u64) -> Result<(), Broken> {
+        match self.last_read.insert(from, serial) {
+            Some(before) if before >= serial => {
+                Err(("calls keep their order", format!("{serial} follows {before}")))
             }
-            self.answers.pop_front();
-            has_sent = true;
+            _ => Ok(()),
         }
-        self.requests.send(self.requests.next_number(), |to, number, content| {
-            let payload = tag.encode(DirectKind::Request(number), content);
-            let sent = self.endpoint.send_direct(now, group(), to.id, payload);
-            has_sent |= sent != Err(SendError::Busy);
-            sent.map(Some)
-        });
-        has_sent
+    }
+
+    fn handle_request(
+        &mut self,
+        now: Instant,
+        request: Request,
+        journal: &mut Journal,
+    ) -> Result<(), Broken> {
+        let serial = serial_of(&request.payload);
+        let treatment = match self.rng.below(10) {
+            0 | 1 => Treatment::Decline,
+            2 => Treatment::Overflow,
+            3..6 if journal::has_deadline(&request.payload) => Treatment::Ignore,
+            _ => Treatment::Answer,
+        };
+        match journal.fates.insert((serial, self.me()), Fate::Read(treatment)) {
+            Some(Fate::Unread) => self.check_order(request.from, serial)?,
+            Some(Fate::Withdrawn) => {
+                return Err(("a withdrawn request is not read", format!("request {serial} is")));
+            }
+            _ => return Err(("a request is read once, by its member", format!("request {serial} arrives"))),
+        }
+        let reply = reply_of(self.me(), serial);
+        match treatment {
+            Treatment::Answer => self.reply(&request, Ok(reply.into())),
+            Treatment::Decline => self.reply(&request, Err(reply)),
+            Treatment::Overflow => self.reply(&request, Ok(vec![0; MESSAGE_MAX + 1].into())),
+            Treatment::Ignore => return Ok(()),
+        }
+        if self.rng.chance(1, 20) {
+            self.reply(&request, Ok("second thoughts".into()));
+            self.confuse(now, request.from, journal);
+        }
+        if self.rng.chance(1, 30) {
+            self.busy_until = now + self.rng.between(Duration::ZERO, Duration::from_secs(3));
+        }
+        Ok(())
+    }
+
+    fn reply(&mut self, request: &Request, reply: Result<Bytes, String>) {
+        let sending = Sending { to: request.from, must_succeed: false };
+        self.sendings.push(Call::begin(sending, self.group.reply(request.clone(), reply)));
+    }
+
+    /// Answers a member's request to another one.
+    fn confuse(&mut self, now: Instant, asker: UserName, journal: &Journal) {
+        let Some(asker) = self.members.iter().find(|member| member.name == asker) else { return };
+        let Some(&(number, asked)) = journal.latest.get(&asker.id.incarnation) else { return };
+        if asked != self.me() {
+            let tag = Tag::new(self.opening.id(group()), self.opening.key, self.me());
+            let answer = tag.encode(DirectKind::Answer(number), b"not mine");
+            // Without room, there is no confusion.
+            _ = self.node.endpoint_mut().send_direct(now, group(), asker.id, answer);
+        }
     }
 }
 
-fn open(endpoint: &mut Endpoint, now: Instant, opening: Opening) -> Requests {
-    let me = endpoint.open(now, group(), opening).unwrap_or_else(|error| unreachable!("{error}"));
-    Requests::new(group(), me)
+fn open(node: &mut QueuedNode, now: Instant, opening: Opening) -> QueuedGroup {
+    node.open(now, group(), opening).unwrap_or_else(|error| unreachable!("{error}"))
 }
 
 impl HostProgram for RequestHost {
     fn machine(&mut self) -> Option<&mut dyn Machine> {
-        Some(&mut self.endpoint)
+        Some(self.node.endpoint_mut())
     }
 
     fn endpoint(&self) -> Option<&Endpoint> {
-        Some(&self.endpoint)
+        Some(self.node.endpoint())
     }
 
-    /// The user can only leave the group, and then joins it again at once.
-    fn command(&mut self, command: UserCommand, context: &mut HostContext<'_>) {
-        if let UserCommand::Leave { group } = command {
-            // An error means that it is leaving already.
-            _ = self.endpoint.leave(context.now, group);
+    /// The user can only leave the group, and then joins it again.
+    fn command(&mut self, command: UserCommand, _: &mut HostContext<'_>) {
+        if let UserCommand::Leave { .. } = command {
+            self.group.leave();
         }
     }
 
@@ -351,9 +451,7 @@ impl HostProgram for RequestHost {
     }
 
     fn wakeup(&self) -> Option<Wakeup> {
-        let read = self.arrivals.front().map(|_| Wakeup { at: self.busy_until, reason: "read" });
-        let ask = Some(Wakeup { at: self.ask_at, reason: "ask" });
-        [read, ask].into_iter().fold(self.requests.poll_timeout(), Wakeup::earliest)
+        Wakeup::earliest(self.node.poll_timeout(), Some(Wakeup { at: self.act_at, reason: "act" }))
     }
 
     fn wants(&self, wanted: GroupName) -> bool {
@@ -361,10 +459,12 @@ impl HostProgram for RequestHost {
     }
 
     fn status(&self) -> String {
-        format!("waits for {:?} in {:?}", self.journal.borrow().waiting.get(&self.host), self.view)
+        let questions = Vec::from_iter(self.questions.iter().map(|call| &call.note).take(3));
+        let sendings = Vec::from_iter(self.sendings.iter().map(|call| call.note).take(3));
+        format!("waits for {questions:?} and {sendings:?} among {:?}", self.members)
     }
 
     fn boxed_clone(&self) -> Box<dyn HostProgram> {
-        Box::new(self.clone())
+        unreachable!("a run with requests is never forked, since calls cannot be copied")
     }
 }

@@ -1,10 +1,12 @@
 //! Runs members who ask each other, while they crash, pause, leave and are cut off.
 //!
-//! Each request must end once: with the answer of the member who was asked, or without one. It ends at the latest with its
-//! deadline, or with a view that lacks the member. After the faults, the requests without a deadline end too, and new ones
-//! get their answers.
+//! Each request must end once: with the answer or the refusal of the member who was asked, or without one. It ends at the
+//! latest with its deadline, or with a view that lacks the member, and no one reads it after its withdrawal has arrived. After the
+//! faults, the requests without a deadline end too, and new ones get their answers. They still do while one member reads nothing.
 
+mod calls;
 mod host;
+mod journal;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -22,7 +24,8 @@ use super::network::{Hosts, NetworkRule};
 use super::people::Reached;
 use super::run::{RunOutcome, conduct_with};
 use super::{HostId, World};
-use host::{Journal, Phase, RequestHost, group};
+use host::{RequestHost, group};
+use journal::{Journal, Phase};
 
 /// Time after healing within which all must be well. It covers the membership's longest back-off.
 const CONVERGES_WITHIN: Duration = Duration::from_secs(120);
@@ -54,9 +57,9 @@ pub fn run(seed: u64, is_printed: bool) -> (RunOutcome, Reached) {
         }
         world.heal();
         start_all(world);
-        if let Err(what) = converge(world, &journal, hosts) {
+        if let Err((promise, what)) = converge(world, &journal, hosts) {
             let what = format!("it never happens that {what}\n{}", world.statuses());
-            world.history.violate(Violation { at: world.now(), promise: "requests end", what });
+            world.history.violate(Violation { at: world.now(), promise, what });
         }
     });
     let Journal { answers, reached, .. } = journal.take();
@@ -96,21 +99,44 @@ fn disturb(world: &mut World, rng: &mut Rng, hosts: usize) {
     }
 }
 
-/// Returns what does not happen.
-fn converge(world: &mut World, journal: &RefCell<Journal>, hosts: usize) -> Result<(), &'static str> {
-    let wait = |world: &mut World, what, is_done: &dyn Fn(&Journal) -> bool| {
-        world.run_until(CONVERGES_WITHIN, |_| is_done(&journal.borrow())).then_some(()).ok_or(what)
+/// Returns the promise that is broken, and what does not happen.
+fn converge(
+    world: &mut World,
+    journal: &RefCell<Journal>,
+    hosts: usize,
+) -> Result<(), (&'static str, &'static str)> {
+    let wait = |world: &mut World, broken, is_done: &dyn Fn(&Journal) -> bool| {
+        world.run_until(CONVERGES_WITHIN, |_| is_done(&journal.borrow())).then_some(()).ok_or(broken)
     };
-    let is_idle = |journal: &Journal| journal.waiting.values().all(|calls| calls.is_empty());
+    let is_idle =
+        |journal: &Journal| journal.waiting.values().all(|calls| *calls == 0) && journal.unread.is_empty();
+    let work = |world: &mut World, promise| {
+        journal.borrow_mut().phase = Phase::Healthy;
+        let (answers, messages) = (journal.borrow().answers, journal.borrow().messages);
+        let has_moved =
+            |journal: &Journal| journal.answers >= answers + 20 && journal.messages >= messages + 10;
+        wait(world, (promise, "new requests get answers, and messages arrive"), &has_moved)?;
+        journal.borrow_mut().phase = Phase::Quiet;
+        wait(world, (promise, "the last calls end"), &is_idle)
+    };
     journal.borrow_mut().phase = Phase::Quiet;
-    wait(world, "all requests end", &is_idle)?;
+    wait(world, ("requests end", "all requests end"), &is_idle)?;
     // Suspicions from the time of the faults can still change a view, or end a conversation.
     world.run_for(FAULT_MAX);
-    wait(world, "all meet", &|journal| journal.view_sizes.values().all(|&size| size == hosts))?;
+    let have_met = |journal: &Journal| journal.view_sizes.values().all(|&size| size == hosts);
+    wait(world, ("requests end", "all meet"), &have_met)?;
+    work(world, "requests end")?;
+    if hosts == 2 {
+        return Ok(());
+    }
 
+    let deaf = HostId(0);
+    journal.borrow_mut().deaf = Some(deaf);
     journal.borrow_mut().phase = Phase::Healthy;
-    let before = journal.borrow().answers;
-    wait(world, "new requests get answers", &|journal| journal.answers >= before + 20)?;
-    journal.borrow_mut().phase = Phase::Quiet;
-    wait(world, "the last requests end", &is_idle)
+    let are_blocked =
+        |journal: &Journal| journal.blocked.iter().all(|(host, is_blocked)| *is_blocked || *host == deaf);
+    wait(world, ("bounded memory", "the queues for a member who reads nothing are full"), &are_blocked)?;
+    world.run_for(Duration::from_secs(2));
+    journal.borrow_mut().reach("members who read nothing");
+    work(world, "no one holds up another")
 }

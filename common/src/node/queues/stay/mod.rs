@@ -8,27 +8,29 @@
 //! Failing on every full queue would force a loop around each `send`, and always buffering would only postpone the
 //! deadlock.
 
-use std::task::{Poll, Waker};
+mod direct_messages;
+
+use std::task::Waker;
 use std::time::Duration;
 
 use bytes::Bytes;
 
 use super::audience::Audience;
-use super::direct::{Outgoing, Place, Receiver, Unconfirmed};
+use super::direct::Unconfirmed;
 use super::inbox::{Content, Inbox};
 use super::outbox::Outbox;
 use super::progress::Progress;
 use super::tenant::Tenant;
 use super::waiters::Shared;
-use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
+use crate::base::id::{GroupId, GroupName, MemberId, ViewId};
 use crate::base::logging;
 use crate::base::payloads::Payloads;
 use crate::base::time::Instant;
-use crate::endpoint::{Delivery, DirectKind, Endpoint, Event, Opening, SendError, Tag, ViewMember};
+use crate::endpoint::{Delivery, Endpoint, Event, Opening, Tag};
 use crate::identity::GroupKey;
 use crate::machine::Wakeup;
-use crate::node::limits::{INBOX_FRAGMENTS, patience};
-use crate::node::{Direct, GivenUp, GroupError, GroupEvent, Request};
+use crate::node::limits::{INBOX_FRAGMENTS, PEOPLE_WAIT, patience};
+use crate::node::{GivenUp, GroupError, GroupEvent};
 use crate::order::Order;
 
 /// The surroundings of a stay in one turn.
@@ -86,15 +88,16 @@ impl Stay {
         audience: Option<Audience>,
     ) -> Stay {
         let id = opening.id(group);
+        let tag = Tag::new(id, opening.key, me.incarnation);
         Stay {
             group,
             id,
-            outbox: Shared::new(Outbox::new(group, me)),
+            outbox: Shared::new(Outbox::new(group, me, tag)),
             inbox,
             audience,
             me,
             key: opening.key,
-            tag: Tag::new(id, opening.key, me.incarnation),
+            tag,
             stage: Stage::Open,
             view: None,
             next: None,
@@ -127,7 +130,9 @@ impl Stay {
 
     pub(super) fn poll_timeout(&self) -> Option<Wakeup> {
         let tenant = self.running_tenant().map(Tenant::poll_timeout);
-        Wakeup::earliest(tenant, self.outbox.lock().requests.poll_timeout())
+        let outbox = self.outbox.lock();
+        let view = outbox.joiners_deadline.map(|at| Wakeup { at, reason: "request: no view in time" });
+        [view, outbox.requests.poll_timeout()].into_iter().fold(tenant, Wakeup::earliest)
     }
 
     pub(super) fn end_tenant(&self, error: &GroupError, woken: &mut Vec<Waker>) {
@@ -137,11 +142,23 @@ impl Stay {
     }
 
     pub(super) fn is_leaving(&self) -> bool {
-        self.tenant().is_some_and(Tenant::has_ended) || self.outbox.lock().is_leaving
+        self.tenant().is_some_and(Tenant::has_ended) || self.outbox.lock().leaving.is_some()
+    }
+
+    /// Returns the number of the application's messages that would be lost if the program ended now.
+    pub(super) fn unacknowledged(&self, endpoint: &Endpoint) -> usize {
+        if self.tenant().is_some() || matches!(self.stage, Stage::Leaving(..) | Stage::Over(_)) {
+            return 0;
+        }
+        let outbox = self.outbox.lock();
+        let passed = endpoint.outstanding(self.group).map_or(0, |it| it.queued + it.unconfirmed);
+        let direct = outbox.queues.numbers().count() + self.direct.len();
+        (outbox.accepted.0 - self.passed) as usize + passed + direct
     }
 
     /// Passes on as much as the group accepts.
     pub(super) fn pass_on(&mut self, turn: &mut Turn<'_>) {
+        self.pass_on_direct(turn);
         if let Some(tenant) = self.tenant() {
             tenant.turn(turn.now, turn.endpoint, self.tag.as_bytes(), turn.woken);
             if tenant.has_ended() {
@@ -159,127 +176,6 @@ impl Stay {
                 }
             }
         }
-        // The oldest requests come first, or a stream of messages would take all the room in their conversation.
-        self.send_requests(turn);
-        while let Some(first) = self.first_direct()
-            && self.pass_direct(turn, &first)
-        {
-            let mut outbox = self.outbox.lock();
-            outbox.direct.pop_front();
-            outbox.direct_bytes -= first.content.len();
-        }
-        self.send_requests(turn);
-    }
-
-    fn first_direct(&self) -> Option<Outgoing> {
-        self.outbox.lock().direct.front().cloned()
-    }
-
-    /// Sends the requests that no queued message precedes.
-    fn send_requests(&self, turn: &mut Turn<'_>) {
-        let Outbox { requests, direct, .. } = &mut *self.outbox.lock();
-        let before = direct.front().map_or(requests.next_number(), |first| first.next_request);
-        requests.send(before, |to, number, content| {
-            self.send_direct(turn, to, DirectKind::Request(number), content)
-        });
-    }
-
-    /// Returns false if the message must wait.
-    fn pass_direct(&mut self, turn: &mut Turn<'_>, message: &Outgoing) -> bool {
-        let (to, kind) = match message.to {
-            Receiver::Member(member) => (member, DirectKind::Message),
-            Receiver::Asker(node, number) => match turn.endpoint.poll_asker(self.group, node) {
-                Poll::Ready(Some(member)) => (member, DirectKind::Answer(number)),
-                Poll::Ready(None) => {
-                    self.direct.push(None);
-                    return true;
-                }
-                Poll::Pending => return false,
-            },
-        };
-        let id = match self.send_direct(turn, to, kind, &message.content) {
-            Ok(id) => id,
-            Err(SendError::Busy) => return false,
-            Err(SendError::NotAMember | SendError::Size) => {
-                self.report_undelivered(to.name, 1);
-                None
-            }
-        };
-        self.direct.push(id.map(|id| (id, to, kind)));
-        true
-    }
-
-    /// Returns the message's id in the conversation, or `None` if it is for this member itself.
-    fn send_direct(
-        &self,
-        turn: &mut Turn<'_>,
-        to: ViewMember,
-        kind: DirectKind,
-        content: &[u8],
-    ) -> Result<Option<MessageId>, SendError> {
-        if to.id != self.me {
-            return turn
-                .endpoint
-                .send_direct(turn.now, self.group, to.id, self.tag.encode(kind, content))
-                .map(Some);
-        }
-        if self.inbox.lock().is_full() && !matches!(kind, DirectKind::Answer(_)) {
-            return Err(SendError::Busy);
-        }
-        self.receive_direct((to.name, self.me.incarnation), kind, Bytes::copy_from_slice(content));
-        Ok(None)
-    }
-
-    /// Takes a private message that claims to belong to this group, if its tag proves that.
-    pub(super) fn handle_direct(
-        &self,
-        now: Instant,
-        endpoint: &Endpoint,
-        from: UserName,
-        id: MessageId,
-        payload: &Bytes,
-    ) -> Option<Place> {
-        let node = id.sender.incarnation;
-        let (kind, content) = Tag::new(self.id, self.key, node).decode(payload)?;
-        let Some(tenant) = self.tenant() else { return self.receive_direct((from, node), kind, content) };
-        if kind == DirectKind::Message {
-            tenant.handle_direct(now, endpoint, (from, node), &content);
-        }
-        None
-    }
-
-    /// Puts a message or a request into the inbox, or gives an answer to its call.
-    fn receive_direct(
-        &self,
-        (from, node): (UserName, Incarnation),
-        kind: DirectKind,
-        payload: Bytes,
-    ) -> Option<Place> {
-        let size = payload.len();
-        let event = match kind {
-            DirectKind::Message | DirectKind::Text(_) => GroupEvent::Direct(Direct { from, payload }),
-            DirectKind::Request(number) => GroupEvent::Request(Request { from, payload, node, number }),
-            DirectKind::Answer(number) => {
-                self.outbox.lock().requests.handle_answer(node, number, payload);
-                return None;
-            }
-        };
-        Some((self.inbox.clone(), self.inbox.lock().push_private(Content::Group(event), size)))
-    }
-
-    /// Handles that direct messages to a user are confirmed, or no longer will be.
-    pub(super) fn handle_receipts(&mut self, to: UserName, ids: &[MessageId], has_arrived: bool) {
-        if !has_arrived {
-            self.outbox.lock().requests.handle_unconfirmed(ids);
-        }
-        let messages = ids.iter().filter(|&&id| self.direct.remove(id)).count();
-        if messages > 0 && !has_arrived {
-            self.report_undelivered(to, messages);
-        }
-    }
-
-    fn report_undelivered(&self, to: UserName, messages: usize) {
-        self.inbox.lock().push(self.group, Content::Group(GroupEvent::Undelivered { to, messages }));
     }
 
     /// Reports a group of the same name with another order, once.
@@ -295,7 +191,7 @@ impl Stay {
     /// Moves events to the inbox, and tells the waiting calls what has changed. Returns whether the endpoint has work.
     pub(super) fn collect(&mut self, turn: &mut Turn<'_>) -> bool {
         self.note_view(turn);
-        self.end_requests(turn);
+        let has_direct = self.wake_direct_calls(turn);
         let sets_aside = self.watch_senders(turn);
         let has_left = self.watch_leaving(turn);
         let mut has_moved = false;
@@ -314,7 +210,7 @@ impl Stay {
         if std::mem::replace(&mut self.read_at, read_at) != read_at {
             turn.endpoint.note_reading(self.group);
         }
-        has_moved || has_left
+        has_moved || has_left || has_direct
     }
 
     fn has_room(&self, sets_aside: bool) -> bool {
@@ -335,22 +231,8 @@ impl Stay {
     fn note_view(&mut self, turn: &mut Turn<'_>) {
         let current = turn.endpoint.outstanding(self.group).map(|outstanding| outstanding.view);
         if std::mem::replace(&mut self.view, current) != current {
-            let view = turn.endpoint.view(self.group);
-            for (to, messages) in view.as_ref().map(|view| self.direct.remove_gone(view)).unwrap_or_default()
-            {
-                self.report_undelivered(to, messages);
-            }
-            let mut outbox = self.outbox.lock();
-            outbox.view = view;
-            outbox.requests.handle_view(turn.endpoint);
+            self.handle_view(turn.endpoint);
         }
-    }
-
-    /// Wakes the calls whose requests have ended.
-    fn end_requests(&self, turn: &mut Turn<'_>) {
-        let Outbox { requests, slots, .. } = &mut *self.outbox.lock();
-        requests.handle_timeout(turn.now);
-        slots.fill(requests, turn.woken);
     }
 
     /// Wakes the senders that can continue, and fails those that never will. Returns whether to set events aside.
@@ -365,7 +247,8 @@ impl Stay {
         if let Some(outstanding) = outstanding.filter(|_| outbox.finishers.len() > 0) {
             // A tenant's messages do not pass the outbox.
             let held = self.passed.saturating_sub((outstanding.queued + outstanding.unconfirmed) as u64);
-            let settled = (held, self.direct.settled());
+            let first_open = outbox.queues.numbers().chain(self.direct.numbers()).min();
+            let settled = (held, first_open.map_or(outbox.accepted.1, |number| number - 1));
             if std::mem::replace(&mut outbox.settled, settled) != settled {
                 outbox.finishers.wake(turn.woken);
             }
@@ -401,25 +284,25 @@ impl Stay {
     fn watch_leaving(&mut self, turn: &mut Turn<'_>) -> bool {
         let (now, group) = (turn.now, self.group);
         let mut outbox = self.outbox.lock();
-        if matches!(self.stage, Stage::Open) && outbox.is_leaving {
+        if matches!(self.stage, Stage::Open) && outbox.leaving.is_some() {
             (self.stage, self.progress) = (Stage::Draining, Progress::new(now));
             outbox.wake_all(turn.woken);
         }
         let outstanding = turn.endpoint.outstanding(group);
         let (queued, unconfirmed) = outstanding.map_or((0, 0), |it| (it.queued, it.unconfirmed));
-        let is_sent = self.passed == outbox.accepted.0 && outbox.direct.is_empty();
+        let is_sent = || self.passed == outbox.accepted.0 && outbox.queues.numbers().next().is_none();
         let reason = match self.stage {
             Stage::Leaving(..) | Stage::Over(_) => return false,
-            Stage::Draining if is_sent && queued + unconfirmed + self.direct.len() == 0 => {
+            Stage::Draining if is_sent() && queued + unconfirmed + self.direct.len() == 0 => {
                 GroupError::Left(group)
             }
             Stage::Draining if self.progress.standstill(now) >= turn.patience() => GroupError::Left(group),
-            Stage::Open | Stage::Draining => match self.stuck_for(turn) {
+            Stage::Open | Stage::Draining => match self.stuck_for(turn, &outbox) {
                 Some(time) => GroupError::Removed { group, time },
                 None => return false,
             },
         };
-        outbox.is_leaving = true;
+        outbox.leaving = Some(reason.clone());
         drop(outbox);
         let mut unsent = turn.endpoint.abandon(now, group);
         unsent.extend(self.take_unsent());
@@ -427,12 +310,17 @@ impl Stay {
         true
     }
 
-    /// Returns the limit of the option `leave_if_stuck`, if the application has exceeded it.
-    fn stuck_for(&self, turn: &Turn<'_>) -> Option<Duration> {
-        let time = self.audience.as_ref()?.leave_if_stuck?;
+    /// Returns the time for which the others wait for this member's application, if that has passed.
+    fn stuck_for(&self, turn: &Turn<'_>, outbox: &Outbox) -> Option<Duration> {
         let mut inbox = self.inbox.lock();
-        let is_behind = inbox.fragments(self.group) >= INBOX_FRAGMENTS;
-        (is_behind && inbox.readers.silence(turn.now) >= time).then_some(time)
+        if inbox.fragments(self.group) < INBOX_FRAGMENTS {
+            return None;
+        }
+        let has_person =
+            || outbox.members().any(|it| turn.endpoint.is_messenger(it.id.incarnation) == Some(true));
+        let option = self.audience.as_ref().and_then(|audience| audience.leave_if_stuck);
+        let time = option.or_else(|| has_person().then_some(PEOPLE_WAIT))?;
+        (inbox.readers.silence(turn.now) >= time).then_some(time)
     }
 
     fn take_unsent(&mut self) -> Vec<Bytes> {
@@ -485,7 +373,7 @@ impl Stay {
             _ => (error, GivenUp { group: self.group, unsent: self.take_unsent(), unconfirmed: 0 }),
         };
         let mut outbox = self.outbox.lock();
-        let direct = self.direct.len() + std::mem::take(&mut outbox.direct).len();
+        let direct = self.direct.len() + outbox.queues.numbers().count();
         given_up.unconfirmed = direct + if is_clean { 0 } else { given_up.unconfirmed };
         let given_up = Some(given_up).filter(|given_up| !given_up.is_empty());
         match &given_up {
