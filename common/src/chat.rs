@@ -3,7 +3,8 @@
 //! Open the group with the order that it has in the program, which is [`Order::Causal`](crate::Order) unless its founder
 //! chose another. The example `bot` answers questions in this way.
 //!
-//! Private messages need none of this: they are plain UTF-8, in `Group::send_to` and `GroupEvent::Direct`.
+//! Plain UTF-8 is a text too, unless it begins with a control character other than white space. So `group.send("hello")` works. [`read`] and the messenger
+//! take both forms, in a group and in private. A private message cannot be a reply, and shows as its text alone.
 //!
 //! ```
 //! use decury::chat;
@@ -55,14 +56,32 @@ pub fn read(message: &[u8]) -> Option<Line<'_>> {
             let (id, bytes) = rest.split_at_checked(MessageId::BYTES)?;
             Some(Line { bytes, reply_to: MessageId::from_bytes(id) })
         }
-        _ => None,
+        _ => is_plain_text(message).then_some(Line { bytes: message, reply_to: None }),
     }
+}
+
+/// The other kinds, also future ones, begin with a control character that is no white space.
+fn is_plain_text(message: &[u8]) -> bool {
+    let is_kind = |first: char| first.is_control() && !first.is_ascii_whitespace();
+    // The first test spares the other kinds a pass over their content.
+    let is_ascii_kind = message.first().is_none_or(|&first| first.is_ascii() && is_kind(first.into()));
+    !is_ascii_kind && str::from_utf8(message).is_ok_and(|text| !text.starts_with(is_kind))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::base::rng::Rng;
+
+    #[test]
+    fn plain_utf8_is_a_text_unless_it_begins_with_a_control_character() {
+        for plain in ["hello", " two\nlines", "王芳", "{}", "\nhello", "\tindented"] {
+            assert_eq!(read(plain.as_bytes()), Some(Line { bytes: plain.as_bytes(), reply_to: None }));
+        }
+        for other in [&b""[..], b"\x02offer", b"\x1b[31m", b"\x7f", "\u{85}".as_bytes(), b"caf\xe9"] {
+            assert_eq!(read(other), None);
+        }
+    }
 
     #[test]
     fn whatever_reads_as_a_line_is_what_that_line_encodes_to() {

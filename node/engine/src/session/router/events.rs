@@ -5,6 +5,7 @@ use decury::base::address::Addresses;
 use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
 use decury::base::limits::MESSAGE_MAX;
 use decury::base::time::Instant;
+use decury::chat;
 use decury::endpoint::{Cause, Correspondent, Event, Message, StoredMessage, Tag, ViewInfo};
 use decury_model::messages::times::Times;
 use decury_model::payload::device::DeviceNote;
@@ -18,21 +19,21 @@ use crate::session::context::{Core, Effect, Member, SessionPhase};
 /// events from the endpoint.
 const HELD_MAX: usize = 256;
 
-/// Decodes a private message. A program of the library sends plain text, whose tag the endpoint has checked and removed.
+/// Decodes a private message. A program of the library sends text, whose tag the endpoint has checked and removed.
 fn decode_private(
     core: &Core,
     from: UserName,
     node: Incarnation,
     payload: Bytes,
 ) -> Result<Payload, BadPayload> {
-    // Programs also exchange other data, such as a replica's, which is not for people.
-    let is_text = || (1..=MESSAGE_MAX).contains(&payload.len()) && str::from_utf8(&payload).is_ok();
-    match Payload::decode(payload.clone()) {
-        Err(_) if core.is_library_program(node) && is_text() => {
-            Ok(Payload::Message(core.id_for_program(from, node), payload))
+    if core.is_library_program(node) {
+        let text = chat::read(&payload).map_or_else(|| payload.clone(), |line| payload.slice_ref(line.bytes));
+        // Programs also exchange other data, such as a replica's, which is not for people.
+        if (1..=MESSAGE_MAX).contains(&text.len()) && str::from_utf8(&text).is_ok() {
+            return Ok(Payload::Message(core.id_for_program(from, node), text));
         }
-        decoded => decoded,
     }
+    Payload::decode(payload)
 }
 
 impl Session {

@@ -96,6 +96,22 @@ fn a_programs_texts_are_shown_once_and_dated_and_its_other_messages_hold_up_none
 }
 
 #[test]
+fn both_forms_of_a_text_show_in_a_group_and_in_private() {
+    let mut world = camp_with_bot();
+    let (tag, id) = (tag(&mut world), sent(&mut world, "!p bot hello"));
+    let forms = [b"plain".to_vec(), decury::chat::text("marked"), decury::chat::reply(id, "reply")];
+    tell_ann(&mut world, forms.iter().map(|form| tag.encode(DirectKind::Message, form)));
+    assert_eq!(stored(&mut world, ANN, "@bot"), ["hello", "plain", "marked", "reply"]);
+    let now = world.now;
+    world.bot().is_reading = true;
+    for form in forms {
+        world.bot().endpoint.send(now, super::world::group("camp"), Bytes::from(form)).unwrap();
+    }
+    world.pass(SECOND);
+    assert_eq!(stored(&mut world, ANN, "#camp"), ["plain", "marked", "reply"]);
+}
+
+#[test]
 fn a_program_learns_that_its_text_for_a_group_that_the_person_has_left_is_not_delivered() {
     let mut world = camp_with_bot();
     let late = tag(&mut world).encode(DirectKind::Message, b"late");
