@@ -8,7 +8,7 @@ use rustyline::{At, Word};
 use termina::event::{KeyCode, KeyEvent, Modifiers};
 use unicode_segmentation::UnicodeSegmentation as _;
 
-use super::wrap::{cell, width};
+use super::wrap::{cell_at, width};
 use crate::line_editor::line_history::LINES_MAX;
 
 /// The longest draft in bytes: a message, and the command before it.
@@ -179,7 +179,7 @@ impl Draft {
     pub(super) fn rows(&self, columns: usize) -> (Vec<String>, (usize, usize)) {
         let (mut rows, mut row, mut x, mut cursor) = (Vec::new(), String::new(), 0, (0, 0));
         for (at, grapheme) in self.text().grapheme_indices(true).chain([(self.line.len(), "")]) {
-            let shown = cell(grapheme);
+            let shown = cell_at(grapheme, x);
             if x + width(shown).max(1) > columns {
                 rows.push(std::mem::take(&mut row));
                 x = 0;

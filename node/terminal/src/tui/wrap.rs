@@ -13,17 +13,24 @@ use crate::colour;
 
 /// The longest character with its accents, in bytes. Terminals draw more of them over other rows.
 const GRAPHEME_MAX: usize = 64;
+/// The distance between two tab stops.
+const TAB: &str = "        ";
 
 /// Returns what a terminal gets for one character.
 pub(super) fn cell(grapheme: &str) -> &str {
     match grapheme {
-        "\t" => "    ",
+        "\t" => " ",
         // The timeline isolates right-to-left names. Some terminals would draw these marks.
         "\u{2068}" | "\u{2069}" => "",
         _ if grapheme.contains(char::is_control) => "",
         _ if grapheme.len() > GRAPHEME_MAX => "\u{fffd}",
         _ => grapheme,
     }
+}
+
+/// Returns the same for a character in this column. A tab reaches to the next tab stop.
+pub(super) fn cell_at(grapheme: &str, column: usize) -> &str {
+    if grapheme == "\t" { &TAB[column % TAB.len()..] } else { cell(grapheme) }
 }
 
 /// Returns the columns of a text without control characters.
@@ -57,19 +64,21 @@ pub(super) fn wrap(spans: &[Span<'_>], columns: usize, indent: usize) -> Vec<Lin
     for (grapheme, style) in
         spans.iter().flat_map(|span| span.content.graphemes(true).map(|it| (it, span.style)))
     {
-        let (shown, is_full) = (cell(grapheme), x + width(cell(grapheme)) > columns);
+        // The tab stops count from the indentation.
+        let shown = cell_at(grapheme, x + TAB.len() - indent % TAB.len());
+        let is_full = x + width(shown) > columns;
         if grapheme == "\n" || is_full {
-            let is_whole = word == 0 || matches!(grapheme, "\n" | " ") || width(shown) > 1;
+            let is_whole = word == 0 || matches!(grapheme, "\n" | " " | "\t") || width(shown) > 1;
             let rest = row.split_off(if is_whole { row.len() } else { word });
             end_row(&row);
             (x, word) = (indent + rest.iter().map(|cell| width(cell.0)).sum::<usize>(), 0);
             row = rest;
         }
-        if grapheme != "\n" && !(is_full && grapheme == " ") {
+        if grapheme != "\n" && !(is_full && matches!(grapheme, " " | "\t")) {
             row.push((shown, style));
             x += width(shown);
             // Scripts with wide characters have no spaces.
-            if (grapheme == " " || width(shown) > 1) && x > indent {
+            if (matches!(grapheme, " " | "\t") || width(shown) > 1) && x > indent {
                 word = row.len();
             }
         }
@@ -129,4 +138,16 @@ pub(super) fn styled(message: &Message) -> Vec<Span<'_>> {
     }
     spans.push(Span::raw(&message.text[shown..]));
     spans
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_tab_reaches_to_the_next_stop() {
+        let rows = wrap(&["du:\n4.0K\t./a\n12M\t./b\n12345678\t./c".into()], 40, 2);
+        let rows = Vec::from_iter(rows.iter().map(Line::to_string));
+        assert_eq!(rows, ["du:", "  4.0K    ./a", "  12M     ./b", "  12345678        ./c"]);
+    }
 }
