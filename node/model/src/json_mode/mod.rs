@@ -246,13 +246,13 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
 }
 
 fn message(object: &mut Object<impl Write>, arrival: &Arrival) {
-    let &Arrival { chat, to, order, ref message, origin, again } = arrival;
+    let &Arrival { chat, to, order, ref message, origin, again, is_from_stranger } = arrival;
     let with = chat.user().filter(|_| origin.is_synced());
     object.flag("again", again).optional("group", chat.group()).optional("with", with);
     object.field("from", message.from).optional("to", to).id(&message.id);
     content(object, &message.text);
     if arrival.is_private() {
-        object.field("stored", origin == Origin::Stored);
+        object.field("stored", origin == Origin::Stored).flag("stranger", is_from_stranger);
         return;
     }
     object

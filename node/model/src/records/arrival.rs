@@ -20,6 +20,8 @@ pub struct Arrival {
     pub origin: Origin,
     /// Whether the former run may have shown the message just before its end.
     pub again: bool,
+    /// Whether it is a private message from someone who shares no group with the user.
+    pub is_from_stranger: bool,
 }
 
 impl Arrival {

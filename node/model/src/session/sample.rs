@@ -31,6 +31,7 @@ pub fn delivery(message: Message, order: Order) -> SessionEvent {
         message: HistoryEntry { id, from, at: 0, caught_up, clock, proven, text: Text::new(payload) },
         origin: if caught_up { Origin::CaughtUp } else { live },
         again: false,
+        is_from_stranger: false,
     })
 }
 
@@ -39,7 +40,15 @@ pub fn private(from: UserName, to: UserName, id: MessageId, text: Text) -> Arriv
     let message =
         HistoryEntry { id, from, at: 0, caught_up: false, clock: Default::default(), proven: true, text };
     let origin = Origin::Direct(id.sender);
-    Arrival { chat: Chat::User(from), to: Some(to), order: None, message, origin, again: false }
+    Arrival {
+        chat: Chat::User(from),
+        to: Some(to),
+        order: None,
+        message,
+        origin,
+        again: false,
+        is_from_stranger: false,
+    }
 }
 
 /// Defines a pattern for the messages of some routes. It takes a name for the message or its fields, and then further fields.

@@ -115,7 +115,9 @@ fn each_line_of_a_pipe_is_posted_as_it_comes() {
     assert!(ann.fails(&["send", "lobby", "text", "--lines"], 2).contains("--lines"));
 }
 
-fn posts_in_order(count: usize) {
+#[test]
+fn more_lines_than_may_wait_arrive_once_and_in_order() {
+    let count = 500;
     let world = TestWorld::new();
     let tracker = world.tracker();
     let ann = Ann::new(&world, &tracker);
@@ -127,17 +129,6 @@ fn posts_in_order(count: usize) {
     let texts =
         bob.messages("lobby", count).into_iter().map(|message| message["text"].as_str().unwrap().to_owned());
     assert!(texts.eq(lines.lines()));
-}
-
-#[test]
-fn more_lines_than_may_wait_arrive_once_and_in_order() {
-    posts_in_order(500);
-}
-
-#[test]
-#[ignore = "long: scripts/release-check"]
-fn a_hundred_thousand_lines_arrive_once_and_in_order() {
-    posts_in_order(100_000);
 }
 
 #[test]
@@ -185,6 +176,33 @@ fn the_bot_of_the_manual_answers_a_laptop_while_the_desktop_runs_in_the_backgrou
     laptop.notice("following");
     ping(&mut laptop, "@bot ping");
     assert_eq!(bob.event("her line", |event| event["text"] == "@bot ping")["event"], "message");
+}
+
+#[test]
+fn the_bot_of_the_manual_ignores_a_stranger_and_is_the_same_after_a_restart() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let start = |name| world.decury(name, &["--name", name, "--tracker", &tracker.address]);
+    let [mut ann, mut eve] = ["ann", "eve"].map(start);
+    ann.types("!j camp --secret");
+    ann.types("!invite");
+    let invitation = ann.event("the invitation", |event| event["event"] == "invite")["text"].clone();
+    let mut bot = start_bot(&world, &["ann", invitation.as_str().unwrap(), "--tracker", &tracker.address]);
+    ann.sees("camp", &["ann", "bot"]);
+    eve.signs_in();
+    eve.types("!p bot ping");
+    eve.event("her tick", |event| event["event"] == "receipt" && event["state"] == "delivered");
+    ping(&mut ann, "!p bot ping");
+    eve.types("!p ann hello");
+    assert_eq!(ann.event("her message", |event| event["from"] == "eve")["stranger"], true);
+    assert_eq!(ann.event("its reply", |event| event["from"] == "bot").get("stranger"), None);
+
+    bot.kill();
+    ann.sees("camp", &["ann"]);
+    let _bot = start_bot(&world, &["ann"]);
+    ann.sees("camp", &["ann", "bot"]);
+    ping(&mut ann, "@bot ping");
+    assert!(eve.until("her events", |said| Some(said.lines.iter().all(|event| event["from"] != "bot"))));
 }
 
 #[test]

@@ -306,7 +306,8 @@ impl Core {
                 (None, Some(order.unwrap_or_default()))
             }
         };
-        Arrival { chat, to, order, message, origin, again: false }
+        let is_from_stranger = chat == Chat::User(message.from) && !self.is_in_common_group(message.from);
+        Arrival { chat, to, order, message, origin, again: false, is_from_stranger }
     }
 
     /// Takes back the event of a private message that sync has brought before. It still waits for its record.

@@ -67,9 +67,14 @@ impl Strangers {
 }
 
 impl Core {
+    pub(super) fn is_in_common_group(&self, user: UserName) -> bool {
+        self.people.key(user).is_some_and(|key| self.shares_a_group(key))
+    }
+
     fn is_stranger(&self, user: UserName) -> bool {
-        let is_member = self.people.key(user).is_some_and(|key| self.shares_a_group(key));
-        !is_member && !self.strangers.answered.contains(&user) && !self.people.is_verified(user)
+        !self.is_in_common_group(user)
+            && !self.strangers.answered.contains(&user)
+            && !self.people.is_verified(user)
     }
 
     /// Whether this node takes private messages from a user at present.
