@@ -16,7 +16,6 @@ use thiserror::Error;
 use super::address::{self, PROCESS_FILE};
 use super::frames::{self, Call, Reply, Task};
 pub(crate) use super::frames::{Exit, NOT_YET, REFUSED};
-use super::lines::PipedLines;
 use super::terminal::AttachedTerminal;
 
 /// Time for a program that has locked the data directory to open its socket, or to notice that it is gone.
@@ -63,7 +62,7 @@ pub(crate) enum ClientError {
 /// A task that a node has accepted.
 #[derive(Debug)]
 pub(crate) struct Client {
-    socket: Arc<Stream>,
+    pub(super) socket: Arc<Stream>,
     replies: BufReader<SharedSocket>,
     task: Task,
     /// What the node has said so far, if this client has started it.
@@ -170,8 +169,7 @@ impl Client {
         }
         let has_screen = matches!(self.task, Task::Screen { .. });
         let terminal = has_screen.then(|| AttachedTerminal::take(self.socket.clone())).transpose()?;
-        let mut lines = None;
-        let mut exit = loop {
+        let exit = loop {
             let written = match (self.next()?, &terminal) {
                 (Reply::Exit(exit), _) => break exit,
                 (Reply::Output(text), Some(terminal)) => terminal.write(text.as_bytes()),
@@ -181,15 +179,8 @@ impl Client {
                     open(&url);
                     Ok(())
                 }
-                (Reply::Reading, _) => {
-                    lines = Some(PipedLines::start(self.socket.clone())?);
-                    Ok(())
-                }
-                (Reply::Sent, _) => {
-                    lines.as_ref().inspect(|lines| lines.handle_sent());
-                    Ok(())
-                }
                 (Reply::Accepted | Reply::Ending | Reply::Suspend, _) => Ok(()),
+                (Reply::Reading | Reply::Sent | Reply::Id(_) | Reply::Notice(_), _) => Ok(()),
             };
             match written {
                 // The reader has had enough, as `head` does.
@@ -198,19 +189,28 @@ impl Client {
             }
         };
         drop(terminal);
-        if lines.is_some_and(|lines| lines.has_refused()) {
-            exit.code = REFUSED;
-        }
+        Ok(self.conclude(exit))
+    }
+
+    /// Waits until a node that ends with the task has freed its data directory.
+    pub(super) fn conclude(mut self, exit: Exit) -> Exit {
         if exit.ends_node {
             _ = io::copy(&mut self.replies, &mut io::sink());
         }
-        Ok(exit)
+        exit
+    }
+
+    pub(super) fn next_reply(&mut self) -> io::Result<Reply> {
+        match self.refusal.take() {
+            Some(refusal) => Ok(Reply::Exit(refusal)),
+            None => frames::read(&mut self.replies),
+        }
     }
 
     fn next(&mut self) -> Result<Reply, ClientError> {
-        frames::read(&mut self.replies).map_err(|error| match (error.kind(), &self.task) {
+        self.next_reply().map_err(|error| match (error.kind(), &self.task) {
             (ErrorKind::InvalidData, _) => ClientError::Newer,
-            (_, Task::Send { .. } | Task::SendLines { .. }) => {
+            (_, Task::Send { .. }) => {
                 ClientError::Lost("; decury tail shows whether it has kept the message")
             }
             _ => ClientError::Lost("; start it again"),

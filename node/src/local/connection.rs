@@ -20,7 +20,7 @@ use super::surroundings::Surroundings;
 /// What a task asks of the main loop. The numbers are those of clients.
 #[derive(Debug)]
 pub(super) enum Ask {
-    Arrive(u64, Sender<News>),
+    Arrive(u64, Purpose, Sender<News>),
     Timeline(u64, Request),
     /// The task has caught up, and wants events again.
     Resume(u64),
@@ -29,6 +29,16 @@ pub(super) enum Ask {
     Page(u64),
     Stop,
     Leave(u64),
+}
+
+/// What a client needs of a node that runs only for its clients.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// It would rather start its own, with its options.
+    Lasting,
+    /// It would go on with the next node.
+    Pipe,
+    Other,
 }
 
 /// What the main loop tells a task.
@@ -147,8 +157,13 @@ impl Connection<'_> {
 
     /// Submits a command. Returns the number that its answers have.
     pub(super) fn run(&mut self, command: Command) -> u64 {
+        let line = self.unused_line();
+        self.submit(line, command);
+        line
+    }
+
+    pub(super) fn unused_line(&mut self) -> u64 {
         self.last_line += 1;
-        self.submit(self.last_line, command);
         self.last_line
     }
 

@@ -6,6 +6,7 @@ use std::ffi::OsString;
 use std::io::{self, BufRead, Read as _, Write};
 use std::time::Duration;
 
+use decury::base::id::MessageId;
 use decury_model::DisplayName;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -66,7 +67,20 @@ pub(crate) enum Task {
     SendLines {
         to: String,
         wait: Duration,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        resumes: Option<Resumption>,
     },
+}
+
+/// Where `send --lines` was when its node ended.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Resumption {
+    /// The time of day at its start, in microseconds since 1970.
+    pub(super) since: u64,
+    /// The message with its last safe line.
+    pub(super) after: Option<MessageId>,
+    /// The number of the next lines that a former node has got, and may have kept.
+    pub(super) doubtful: usize,
 }
 
 /// The further lines of a client with a screen, or of `send --lines`.
@@ -88,7 +102,7 @@ pub(super) enum Input {
 pub(super) enum Reply {
     /// The task has begun.
     Accepted,
-    /// The node is about to end, and has done nothing of the task.
+    /// The node is about to end. It has done nothing of the task, or that is `send --lines`, which goes on with the next node.
     Ending,
     /// Text for stdout.
     Output(String),
@@ -99,8 +113,12 @@ pub(super) enum Reply {
     Exit(Exit),
     /// The task takes lines from now on.
     Reading,
-    /// The oldest line is sent, or kept.
+    /// The oldest line is safe: this computer's disk has it.
     Sent,
+    /// The message with the line that the next `Sent` is about.
+    Id(MessageId),
+    /// Text for stderr.
+    Notice(String),
 }
 
 /// The result of a task.

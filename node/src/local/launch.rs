@@ -38,7 +38,7 @@ pub(crate) struct Launch {
 type Pipes = Vec<(OsString, Vec<u8>)>;
 
 /// Gives a task to the node that runs in a data directory, and starts one with this command if there is none.
-pub(crate) fn call_or_start(directory: &Path, task: &Call, mut node: Launch) -> Result<Client, ClientError> {
+pub(crate) fn call_or_start(directory: &Path, task: &Call, node: &mut Launch) -> Result<Client, ClientError> {
     if let Some(client) = call(directory, task)? {
         return Ok(client);
     }
@@ -48,7 +48,7 @@ pub(crate) fn call_or_start(directory: &Path, task: &Call, mut node: Launch) -> 
     }
     // Other clients may use the new node first, and it may end with the last of them before this one has called.
     for _ in 0..STARTS_MAX {
-        let (said, has_started) = start(directory, &mut node)?;
+        let (said, has_started) = start(directory, node)?;
         // A node that has failed may have lost the directory to one in a terminal.
         if let Some(mut client) = call(directory, task)? {
             client.first_words = has_started.then_some(said);
@@ -156,9 +156,9 @@ mod tests {
         let scratch = ScratchDir::new();
         let mut command = Command::new("sh");
         command.args(["-c", "echo >>\"$0\"; echo \"$1\""]).arg(scratch.join("starts")).arg(STARTED);
-        let launch = Launch { command, is_unread: false };
+        let mut launch = Launch { command, is_unread: false };
         let call = Call { task: Task::Start, directory: OsString::new(), joins: Vec::new(), desktop: None };
-        assert!(call_or_start(&scratch, &call, launch).is_err());
+        assert!(call_or_start(&scratch, &call, &mut launch).is_err());
         assert_eq!(fs::read_to_string(scratch.join("starts")).unwrap().lines().count(), STARTS_MAX);
     }
 }

@@ -1,7 +1,7 @@
 //! The local socket, through which `decury` reaches the node that runs already.
 //!
 //! The `client` sends one task, and prints what comes back. If no node runs, it can `launch` one. The node runs the task on a
-//! thread, as a front end beside its own: `screen`, `send`, `tail` or `status`. Each has a `connection`, which submits
+//! thread, as a front end beside its own: `screen`, `send`, `pipe`, `tail` or `status`. Each has a `connection`, which submits
 //! commands, gets events and subscribes to the timeline. `server` is the main loop's end of these. `frames` says what
 //! travels, and `address` where.
 //!
@@ -20,6 +20,7 @@ mod frames;
 mod joining;
 pub(crate) mod launch;
 mod lines;
+mod pipe;
 mod screen;
 mod send;
 mod server;
@@ -31,5 +32,6 @@ mod terminal;
 
 pub(crate) use address::{PROCESS_FILE, Socket};
 pub(crate) use frames::{Call, Task};
+pub(crate) use lines::send_lines;
 pub(crate) use server::{LocalServer, Wish};
 pub(crate) use surroundings::Surroundings;

@@ -10,7 +10,7 @@ use decury_model::messages::rows::Receipt;
 use decury_model::{Chat, Command, ErrorCode, FileReport, FileState, MessageRef, SessionEvent};
 
 use super::connection::{Arrival, Connection, Stop};
-use super::frames::{Exit, Input, LINES_AHEAD, NOT_YET, REFUSED, Reply};
+use super::frames::{Exit, NOT_YET, REFUSED};
 use super::surroundings::Surroundings;
 
 /// The first pause between two questions about a group message. Each further one is longer, up to a limit.
@@ -21,9 +21,9 @@ pub(super) const DECIDED_WITHIN: Duration = Duration::from_secs(10);
 
 /// The messages of one task.
 #[derive(Debug, Default)]
-struct Posting {
+pub(super) struct Posting {
     /// The lines whose messages no one else has yet, with their ids once they have some.
-    open: BTreeMap<u64, Option<MessageId>>,
+    pub(super) open: BTreeMap<u64, Option<MessageId>>,
     /// The questions that have no answer yet.
     questions: BTreeSet<u64>,
     /// The line of a file that no one has fetched yet, while that matters, and the file's number.
@@ -67,52 +67,8 @@ pub(super) fn run(
     posting.finish(connection, chat, deadline)
 }
 
-/// Posts each line that the client passes on. Only the last one awaits its confirmation, since messages keep their order.
-pub(super) fn run_lines(connection: &mut Connection<'_>, chat: Chat, wait: Duration) -> Result<Exit, Stop> {
-    let mut posting = Posting::default();
-    // The commands without an answer, each with the number of its line in the input.
-    let mut unsent = BTreeMap::new();
-    let mut stalled_at = None;
-    connection.reply(&Reply::Reading)?;
-    loop {
-        let arrival = connection.next(stalled_at)?;
-        match &arrival {
-            Arrival::Input(Input::End) => return posting.finish(connection, chat, Instant::now() + wait),
-            Arrival::Input(Input::Line(number, text)) => {
-                let line = connection.run(input::as_text(text, Some(chat)));
-                posting.open.retain(|_, id| id.is_none());
-                posting.open.insert(line, None);
-                unsent.insert(line, *number);
-            }
-            Arrival::Event(_, event) => {
-                if let SessionEvent::Sent { re: Some(line), .. }
-                | SessionEvent::PrivateSent { re: Some(line), .. } = **event
-                    && unsent.remove(&line).is_some()
-                {
-                    connection.reply(&Reply::Sent)?;
-                }
-            }
-            Arrival::Deadline => {
-                let last = unsent.values().max().unwrap_or(&0);
-                let fact = format!("the lines up to {last} are kept, and no later one is sent");
-                return Err(Stop::Refused(explained(connection, chat, &fact).unwrap_or(fact)));
-            }
-            _ => {}
-        }
-        posting.handle(chat, arrival, connection)?;
-        // Slow readers may hold a pipe up for as long as they like. A group that cannot be joined must not.
-        let is_outside =
-            chat.group().is_some_and(|group| connection.surroundings.model.group(group).is_none());
-        if is_outside && unsent.len() == LINES_AHEAD {
-            stalled_at.get_or_insert(Instant::now() + wait.max(DECIDED_WITHIN));
-        } else {
-            stalled_at = None;
-        }
-    }
-}
-
 /// Puts the reason behind a fact, if something is in the way of a conversation. A node that has ended names none.
-fn explained(connection: &mut Connection<'_>, chat: Chat, fact: &str) -> Option<String> {
+pub(super) fn explained(connection: &mut Connection<'_>, chat: Chat, fact: &str) -> Option<String> {
     let obstacle = connection.scene().ok()?.obstacle(chat)?;
     Some(format!("{fact}: {obstacle}"))
 }
@@ -154,7 +110,7 @@ fn has_it((_, receipt): &(UserName, Receipt)) -> bool {
 
 impl Posting {
     /// Waits until someone has all that is posted, or until the deadline.
-    fn finish(
+    pub(super) fn finish(
         mut self,
         connection: &mut Connection<'_>,
         chat: Chat,
@@ -170,6 +126,20 @@ impl Posting {
             }
             Ok(()) | Err(Stop::NodeEnded) => Ok(self.result(connection, chat)),
             Err(stop) => Err(stop),
+        }
+    }
+
+    /// Awaits the confirmation of a message that a former node has sent. Returns the number under which it is open.
+    pub(super) fn await_earlier(&mut self, connection: &mut Connection<'_>, id: MessageId) -> u64 {
+        let line = connection.unused_line();
+        self.open.insert(line, Some(id));
+        self.has_gap = true;
+        line
+    }
+
+    pub(super) fn ask_who_has(&mut self, connection: &mut Connection<'_>) {
+        for &id in self.open.values().flatten() {
+            self.questions.insert(connection.run(Command::Info { message: MessageRef::Id(id) }));
         }
     }
 
@@ -197,9 +167,7 @@ impl Posting {
                 break;
             }
             if self.questions.is_empty() && (chat.group().is_some() || self.has_gap) {
-                for &id in self.open.values().flatten() {
-                    self.questions.insert(connection.run(Command::Info { message: MessageRef::Id(id) }));
-                }
+                self.ask_who_has(connection);
             }
             pause = PAUSE_MAX.min(pause + pause / 4);
             ask_at = Instant::now() + pause;
@@ -207,11 +175,19 @@ impl Posting {
         Ok(())
     }
 
-    fn handle(&mut self, chat: Chat, arrival: Arrival, connection: &mut Connection<'_>) -> Result<(), Stop> {
+    pub(super) fn handle(
+        &mut self,
+        chat: Chat,
+        arrival: Arrival,
+        connection: &mut Connection<'_>,
+    ) -> Result<(), Stop> {
         self.has_gap |= matches!(arrival, Arrival::Gap);
         let Arrival::Event(_, event) = arrival else { return Ok(()) };
-        if let Some(line) = event.re() {
-            self.questions.remove(&line);
+        // The user may have deleted the message, or a limit may have.
+        if event.re().is_some_and(|line| self.questions.remove(&line))
+            && matches!(*event, SessionEvent::Error { code: ErrorCode::NoSuchMessage, .. })
+        {
+            return Ok(());
         }
         match *event {
             SessionEvent::Sent { re: Some(line), id, .. }

@@ -13,7 +13,7 @@ use decury_model::timeline::{Request, ScreenId, Update};
 use decury_model::{InputLine, SessionEvent};
 
 use super::address::Socket;
-use super::connection::{Ask, News, Node};
+use super::connection::{Ask, News, Node, Purpose};
 use super::surroundings::Surroundings;
 use super::tasks::Reception;
 
@@ -58,6 +58,7 @@ enum Phase {
 #[derive(Debug)]
 struct Client {
     news: Sender<News>,
+    purpose: Purpose,
     is_behind: bool,
 }
 
@@ -114,8 +115,11 @@ impl LocalServer {
     pub(crate) fn poll_wish(&mut self) -> Option<Wish> {
         loop {
             match self.asks.try_recv().ok()? {
-                Ask::Arrive(number, news) => {
-                    self.clients.insert(number, Client { news, is_behind: false });
+                Ask::Arrive(number, purpose, news) => {
+                    if purpose == Purpose::Lasting && self.serves_only_pipes() {
+                        self.close();
+                    }
+                    self.clients.insert(number, Client { news, purpose, is_behind: false });
                     self.greet(number);
                 }
                 Ask::Timeline(number, request) => {
@@ -159,6 +163,12 @@ impl LocalServer {
     /// Whether the node was started for clients, and has none.
     pub(crate) fn is_unneeded(&self) -> bool {
         self.surroundings.is_transient && self.clients.is_empty() && self.lines.is_empty()
+    }
+
+    /// Whether the node was started for clients, and all of those would go on with another one.
+    fn serves_only_pipes(&self) -> bool {
+        let are_pipes = self.clients.values().all(|client| client.purpose == Purpose::Pipe);
+        self.surroundings.is_transient && !self.clients.is_empty() && are_pipes
     }
 
     /// Turns further clients away, because the node ends.

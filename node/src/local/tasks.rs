@@ -11,9 +11,9 @@ use decury_cli::platform::allow_descriptors;
 use decury_cli::platform::local_socket::{Listener, Stream};
 use decury_model::base::line_number::LOCAL_CLIENTS;
 
-use super::connection::{Arrival, Ask, Connection, News, Node, Stop};
+use super::connection::{Arrival, Ask, Connection, News, Node, Purpose, Stop};
 use super::frames::{self, Call, Exit, Input, REFUSED, Reply, Task};
-use super::{joining, screen, send, status, tail};
+use super::{joining, pipe, screen, send, status, tail};
 
 /// The number of screens and `tail` commands at a time, and that of `send` commands. Both can last for as long as they like.
 const TASKS_MAX: usize = 200;
@@ -142,7 +142,7 @@ fn read(reception: &Reception, socket: &Arc<Stream>) -> io::Result<()> {
     let socket = socket.clone();
     thread::Builder::new().name("task".to_owned()).spawn(move || {
         let (told, news) = unbounded();
-        node.ask(Ask::Arrive(number, told));
+        node.ask(Ask::Arrive(number, purpose(&call.task), told));
         let Ok(News::Welcome(surroundings, running)) = news.recv() else {
             node.ask(Ask::Leave(number));
             _ = frames::write(&*socket, &Reply::Ending);
@@ -165,13 +165,26 @@ fn read(reception: &Reception, socket: &Arc<Stream>) -> io::Result<()> {
     }
 }
 
+fn purpose(task: &Task) -> Purpose {
+    match task {
+        Task::Start | Task::Page | Task::Screen { .. } => Purpose::Lasting,
+        Task::SendLines { .. } => Purpose::Pipe,
+        Task::Stop | Task::Status { .. } | Task::Send { .. } | Task::Tail { .. } => Purpose::Other,
+    }
+}
+
 fn serve(mut connection: Connection<'_>, call: Call, _running: Sender<()>) {
+    let is_pipe = purpose(&call.task) == Purpose::Pipe;
     let result = run(&mut connection, call);
     connection.node.ask(Ask::Leave(connection.number));
     let ends_node = !connection.news.iter().any(|news| matches!(news, News::Left { ends_node: false }));
     let exit = match result {
         Ok(exit) => exit,
         Err(Stop::Refused(why)) => Exit::saying(REFUSED, why),
+        Err(Stop::NodeEnded) if is_pipe => {
+            _ = connection.reply(&Reply::Ending);
+            return;
+        }
         Err(Stop::NodeEnded) => {
             Exit::saying(REFUSED, format!("{} has stopped", connection.surroundings.name()))
         }
@@ -184,7 +197,7 @@ fn serve(mut connection: Connection<'_>, call: Call, _running: Sender<()>) {
 fn run(connection: &mut Connection<'_>, Call { task, joins, desktop, .. }: Call) -> Result<Exit, Stop> {
     connection.reply(&Reply::Accepted)?;
     let joins: Vec<_> = joins.iter().filter_map(|line| connection.parse(line)).collect();
-    if matches!(task, Task::Start | Task::Page | Task::Screen { .. }) {
+    if purpose(&task) == Purpose::Lasting {
         connection.node.ask(Ask::Stay(desktop));
     }
     match task {
@@ -193,9 +206,9 @@ fn run(connection: &mut Connection<'_>, Call { task, joins, desktop, .. }: Call)
             let chat = joining::join_for(connection, joins, &to, wait)?;
             return send::run(connection, chat, text, file, is_original, wait);
         }
-        Task::SendLines { to, wait } => {
+        Task::SendLines { to, wait, resumes } => {
             let chat = joining::join_for(connection, joins, &to, wait)?;
-            return send::run_lines(connection, chat, wait);
+            return pipe::run(connection, chat, wait, resumes);
         }
         _ => {}
     }

@@ -25,7 +25,7 @@ use crate::cli::{NodeArgs, NodeCommand, TaskCommand, Ui, remembered};
 use crate::identity::pass_phrase;
 use crate::local::client::{self, ClientError, Exit, NOT_YET, REFUSED};
 use crate::local::launch::{self, Launch};
-use crate::local::{Call, Task};
+use crate::local::{Call, Task, send_lines};
 use decury_cli::platform::arguments::pass_privately;
 
 /// The options that have an effect while the node runs already.
@@ -151,7 +151,7 @@ fn open_first(args: &NodeArgs) -> Result<Exit, TaskError> {
 
 /// Opens the user's page, and starts the node for it if necessary.
 fn open(args: &NodeArgs, name: UserName, directory: &Path) -> Result<Exit, TaskError> {
-    let node = node(args, Some(directory), "page")?;
+    let node = &mut node(args, Some(directory), "page")?;
     let client = launch::call_or_start(directory, &call(args, Task::Page), node)?;
     if args.program == Program::Decury {
         remembered::keep_name(args, name);
@@ -215,7 +215,7 @@ fn run_command(args: &NodeArgs, name: UserName, command: &TaskCommand) -> Result
         return Err(TaskError::Device);
     }
     let serve = |task| -> Result<Exit, TaskError> {
-        let node = node(args, Some(&directory), "transient")?;
+        let node = &mut node(args, Some(&directory), "transient")?;
         Ok(launch::call_or_start(&directory, &call(args, task), node)?.finish(|_| {})?)
     };
     match command {
@@ -240,7 +240,9 @@ fn run_command(args: &NodeArgs, name: UserName, command: &TaskCommand) -> Result
             }
             if *lines {
                 posting::begin_lines()?;
-                return serve(Task::SendLines { to: to.clone(), wait: *wait });
+                let task = Task::SendLines { to: to.clone(), wait: *wait, resumes: None };
+                let node = node(args, Some(&directory), "transient")?;
+                return Ok(send_lines(&directory, call(args, task), node));
             }
             let piped = posting::piped_file(file.as_deref(), file_name.as_deref(), &directory)?;
             let file = piped.as_ref().map(|piped| &piped.path).or(file.as_ref()).map(|path| path.into());
@@ -265,8 +267,11 @@ fn check_data(args: &NodeArgs, name: UserName, directory: &Path) -> Result<(), T
 }
 
 fn start(args: &NodeArgs, name: UserName, directory: &Path) -> Result<Exit, TaskError> {
-    let client =
-        launch::call_or_start(directory, &call(args, Task::Start), node(args, Some(directory), "lasting")?)?;
+    let client = launch::call_or_start(
+        directory,
+        &call(args, Task::Start),
+        &mut node(args, Some(directory), "lasting")?,
+    )?;
     let first_words = client.first_words.clone();
     let exit = client.finish(|_| {})?;
     if exit.code != 0 {

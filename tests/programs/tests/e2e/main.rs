@@ -30,6 +30,7 @@ mod idle;
 mod invitations;
 mod keep;
 mod keeping;
+mod lines;
 mod login;
 mod mailboxes;
 mod messages;

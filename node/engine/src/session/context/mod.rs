@@ -48,6 +48,7 @@ use decury::base::time::Instant;
 use decury::endpoint::{self, Correspondent, Endpoint, FoundGroup, Protection, SendError, ViewInfo};
 use decury::identity::{NodeKeys, UserKey};
 use decury::order::Order;
+use decury_model::base::line_number::LineNumber;
 use decury_model::groups::group_facts::NAMES_MAX;
 use decury_model::groups::invitation::most_useful;
 use decury_model::messages::rows::{MessageRange, Receipt};
@@ -511,12 +512,27 @@ impl Core {
         self.emit(SessionEvent::Read { re, chat, id });
     }
 
-    /// Reports that a group has accepted a message of the user. If no one else gets it, that waits for the disk.
+    /// Sends a message to a group that the user is leaving, if there is room.
+    pub(crate) fn send_last_word(&mut self, group: GroupName, payload: Bytes) -> Option<MessageId> {
+        let id = self.endpoint.send(self.now, group, payload).ok()?;
+        self.figures.sent(Some(group));
+        Some(id)
+    }
+
+    /// Whether a line comes from a command such as `decury send`, which no one watches.
+    pub(crate) fn is_job(&self, re: Option<u64>) -> bool {
+        re.map(LineNumber::split)
+            .is_some_and(|line| line.is_local() && !self.timeline.has_screen(line.front_end))
+    }
+
+    /// Reports that a group has accepted a message of the user. If it is a job's or no one else gets it, that waits for the disk.
     pub(crate) fn note_sent(&mut self, re: Option<u64>, group: GroupName, id: MessageId, payload: Bytes) {
         self.figures.sent(Some(group));
         self.undelivered.entry(group).or_default().push_back((id, payload));
         let event = SessionEvent::Sent { re, group, id };
-        if self.endpoint.has_company(group) {
+        if self.is_job(re) {
+            self.emit_when_stored(event);
+        } else if self.endpoint.has_company(group) {
             self.emit_at_once(event);
         } else {
             self.queue(UNRECORDED, event);
@@ -526,9 +542,11 @@ impl Core {
 
     /// Reports the messages that have waited for the disk, since another member now gets them too.
     fn release_sent(&mut self, group: GroupName) {
-        let is_sent = |(_, event): &(u64, SessionEvent)| matches!(event, SessionEvent::Sent { group: its, .. } if *its == group);
-        let first_held = self.first_held();
-        let (sent, others): (Vec<_>, Vec<_>) = self.events.drain(first_held..).partition(is_sent);
+        let held = self.events.split_off(self.first_held());
+        let (sent, others): (Vec<_>, Vec<_>) = held.into_iter().partition(|(_, event)| match *event {
+            SessionEvent::Sent { re, group: its, .. } => its == group && !self.is_job(re),
+            _ => false,
+        });
         self.events.extend(sent.into_iter().map(|(_, event)| (0, event)));
         self.events.extend(others);
     }
@@ -559,6 +577,10 @@ impl Core {
     pub(crate) fn undelivered(&self) -> impl Iterator<Item = (Chat, MessageId, &Bytes)> {
         let groups = self.undelivered.iter();
         groups.flat_map(|(group, own)| own.iter().map(|(id, payload)| (Chat::Group(*group), *id, payload)))
+    }
+
+    pub(crate) fn undelivered_in(&self, group: GroupName) -> usize {
+        self.undelivered.get(&group).map_or(0, VecDeque::len)
     }
 
     /// Whether a message of the user to this group has not been delivered here yet.

@@ -4,7 +4,6 @@ use bytes::Bytes;
 use decury::base::id::GroupName;
 use decury::endpoint::SendError;
 use decury::order::Order;
-use decury_model::base::line_number::LineNumber;
 use decury_model::payload::group_codec;
 use decury_model::people::choice::Choice;
 use decury_model::{ErrorCode, SessionEvent};
@@ -15,14 +14,15 @@ use crate::session::context::{GroupState, JoinIntent, wrong_size};
 use crate::session::keeper::keep_check::NoStorage;
 use crate::session::queries::list_requests::own_members;
 
+/// The number of undelivered messages from which a job's next one waits. All of them are among the saved lines.
+const JOB_LINES_MAX: usize = 64;
+
 impl Session {
     /// Executes an action on a group, by default the current one, or lets the line wait.
     pub(super) fn act_on(&mut self, re: Option<u64>, group: Option<GroupName>, action: GroupAction) {
         let Some(group) = self.groups.target(&mut self.core, re, group) else { return };
         // A job that runs `decury send` does not know in which network the computer is.
-        let is_job = |line: LineNumber| line.is_local() && !self.core.timeline.has_screen(line.front_end);
-        let is_typed =
-            re.is_some_and(|re| !is_job(LineNumber::split(re))) && matches!(action, GroupAction::Send(_));
+        let is_typed = re.is_some() && !self.core.is_job(re) && matches!(action, GroupAction::Send(_));
         if is_typed || matches!(action, GroupAction::Join(_) | GroupAction::Invite) {
             self.core.note_used(group);
         }
@@ -91,12 +91,15 @@ impl Session {
             GroupAction::Send(ref payload) if is_written(payload) && core.claim_place(group) => {
                 self.waiting.defer(core, waiting(action))
             }
+            GroupAction::Send(_) if core.is_job(re) && core.undelivered_in(group) >= JOB_LINES_MAX => {
+                self.waiting.defer(core, waiting(action))
+            }
             GroupAction::Send(payload) => match core.endpoint.send(core.now, group, payload.clone()) {
                 Ok(id) => {
-                    self.waiting.saved.note_sent(core, group, id, &payload);
+                    self.waiting.saved.note_sent(core, re, (group, order), id, &payload);
                     core.note_sent(re, group, id, payload);
                 }
-                Err(SendError::Busy) if core.config.input_can_wait => {
+                Err(SendError::Busy) if core.config.input_can_wait || core.is_job(re) => {
                     self.waiting.defer(core, waiting(GroupAction::Send(payload)));
                 }
                 Err(SendError::Busy) => core.no_room(re),

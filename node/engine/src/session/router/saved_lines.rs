@@ -8,6 +8,8 @@
 //!    would bring it to those who lack it.
 //! 4. It is delivered here, and its row goes.
 //!
+//! The message of a job, such as `decury send`, always takes steps 2 to 4. So no member has one that the next run knows nothing of.
+//!
 //! A private message has its id from the start, and its receiver drops a second copy.
 
 use std::collections::BTreeMap;
@@ -18,6 +20,7 @@ use decury::base::id::{GroupName, MessageId};
 use decury::base::stamp;
 use decury::endpoint::{StoredMessage, VectorClock};
 use decury::identity::{Author, MessageHash};
+use decury::order::Order;
 use decury_model::messages::times;
 use decury_model::payload::stamp::Stamp;
 use decury_model::records::journal_record::UnsentLine;
@@ -75,14 +78,36 @@ impl SavedLines {
         self.store(core, lines);
     }
 
-    /// Saves the id that a group has given to a message, if that is a saved one.
-    pub(super) fn note_sent(&mut self, core: &mut Core, group: GroupName, id: MessageId, payload: &Bytes) {
-        let Some(place) = self.place_of(group, payload) else { return };
+    /// Saves the id that a group has given to a message, if that is a saved one or a job's.
+    pub(super) fn note_sent(
+        &mut self,
+        core: &mut Core,
+        re: Option<u64>,
+        (group, order): (GroupName, Order),
+        id: MessageId,
+        payload: &Bytes,
+    ) {
+        let place = self.place_of(group, payload);
+        if place.is_none() && !core.is_job(re) {
+            return;
+        }
         let chat = Chat::Group(group);
         // The lines that have left just before it are not in the history yet.
         let earlier = self.lines.iter().filter(|line| line.chat == chat).filter_map(|line| line.sent_at);
         let latest = earlier.fold(core.sort_times.highest_in(chat), u64::max);
         let mut lines = self.lines.clone();
+        let place = place.unwrap_or_else(|| {
+            let key = core.secrets.key(group);
+            lines.push(UnsentLine {
+                chat,
+                order: Some(order),
+                key,
+                payload: payload.clone(),
+                id: None,
+                sent_at: None,
+            });
+            lines.len() - 1
+        });
         lines[place].id = Some(id);
         lines[place].sent_at = Some(times::after(latest, core.time_of_day()));
         self.store(core, lines);
