@@ -8,7 +8,8 @@ use crate::multicast::Counters;
 impl Endpoint {
     /// Returns the counters since the start.
     pub fn stats(&self) -> Stats {
-        let Counters { sent, repeated, .. } = self.counts().multicast;
+        let Counters { sent, repeated, .. } =
+            (self.counts_of_groups() + self.conversations.counts()).multicast;
         Stats { data_sent: sent, data_repeated: repeated, ..self.stats }
     }
 
@@ -26,25 +27,19 @@ impl Endpoint {
 
     /// Returns the counters of private conversations since the start.
     pub fn private_counters(&self) -> Counters {
-        self.private_counts().multicast
+        self.conversations.counts().multicast
     }
 
-    /// Returns the sum for all groups and private conversations.
+    /// Returns the sum for all groups.
     #[doc(hidden)]
-    pub fn counts(&self) -> Counts {
+    pub fn counts_of_groups(&self) -> Counts {
         let groups = self.groups.values().map(Group::counts);
-        groups.fold(self.former.total() + self.private_counts(), |sum, counts| sum + counts)
+        groups.fold(self.former.total(), |sum, counts| sum + counts)
     }
 
     /// Returns the part of one group.
     #[doc(hidden)]
     pub fn group_counts(&self, group: GroupName) -> Counts {
         self.former.counts(group) + self.group(group).map(Group::counts).unwrap_or_default()
-    }
-
-    /// Returns the part of the private conversations.
-    #[doc(hidden)]
-    pub fn private_counts(&self) -> Counts {
-        self.conversations.counts()
     }
 }

@@ -12,7 +12,8 @@ const WIDTH: usize = 40;
 pub(super) fn table(figures: &Figures) -> String {
     let mut text = block("in all", &figures.all);
     let groups = figures.groups.iter().map(|(name, tally)| (format!("#{name}"), tally));
-    let private = std::iter::once(("in private".to_owned(), &figures.private));
+    let private = Tally { protocol: None, ..figures.private };
+    let private = std::iter::once(("in private".to_owned(), &private));
     for (name, tally) in groups.chain(private).filter(|(_, tally)| tally.total() > 0) {
         text.push('\n');
         text.push_str(&block(&name, tally));
@@ -35,7 +36,6 @@ pub(super) fn farewell(figures: &Figures, why: Option<&str>) -> String {
         let [p50, p99, error] = [latency.p50_us, latency.p99_us, latency.clock_error_us].map(millis);
         _ = write!(text, "; latency p50 {p50} ms, p99 {p99} ms (clocks +-{error} ms)");
     }
-    // Nodes also exchange profiles. Their counts alone would contradict "0 sent".
     if let Some(protocol) = *protocol
         && protocol != ProtocolCounts::default()
         && sent + received > 0
@@ -66,7 +66,8 @@ fn block(name: &str, tally: &Tally) -> String {
         [("proposals", count(protocol.proposals)), ("decisions", count(protocol.decisions))],
     ];
     let mut text: String = name.chars().take(WIDTH).collect();
-    for [(left, a), (right, b)] in rows {
+    let shown = if tally.protocol.is_some() { rows.len() } else { rows.len() - 2 };
+    for [(left, a), (right, b)] in rows.into_iter().take(shown) {
         _ = write!(text, "\n  {left:<11}{a:>7}  {right:<11}{b:>7}");
     }
     text
@@ -154,7 +155,7 @@ mod tests {
         let name = "x".repeat(50).parse().unwrap();
         let groups = std::iter::once((name, tally)).collect();
         let table = table(&Figures { private: Tally { sent: 1, ..tally }, groups, ..Figures::default() });
-        assert_eq!(table.lines().count(), 21);
+        assert_eq!(table.lines().count(), 17);
         for line in table.lines() {
             assert!(line.chars().count() <= WIDTH, "{line}");
         }

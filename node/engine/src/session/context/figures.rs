@@ -79,11 +79,12 @@ impl RunStatistics {
     pub(crate) fn figures(&self, now: Instant, endpoint: &Endpoint) -> Figures {
         let groups =
             self.groups.iter().map(|(&group, figures)| (group, figures.tally(endpoint.group_counts(group))));
+        // Private conversations also carry the nodes' own notes, whose number no one could predict.
         Figures {
             ran_us: micros(now.since(self.since)),
             datagrams: endpoint.stats().datagrams_sent,
-            all: self.all.tally(endpoint.counts()),
-            private: self.private.tally(endpoint.private_counts()),
+            all: self.all.tally(endpoint.counts_of_groups()),
+            private: self.private.tally(Counts::default()),
             groups: groups.collect(),
         }
     }

@@ -344,7 +344,7 @@ impl Keeper {
     pub(crate) fn withdraw_subscription(&self, core: &mut Core, group: GroupName) {
         if core.is_subscribed(group) {
             // The others need not store anything for a user who has left for good.
-            if let Ok(id) = core.endpoint.send(core.now, group, group_codec::encode_subscription(None)) {
+            if let Some(id) = core.send_last_word(group, group_codec::encode_subscription(None)) {
                 core.emit_at_once(SessionEvent::Sent { re: None, group, id });
             }
         }

@@ -53,7 +53,7 @@ impl Session {
             let has_card = |key| core.people.get(key).is_some_and(|person| person.has_card);
             let is_hidden = core.members(group, |member| !member.is_expected()).all(|(key, _)| has_card(key));
             if is_hidden && core.outside_view(group).next().is_some() {
-                _ = core.endpoint.send(core.now, group, group_codec::encode_extra(&Extra::Departure));
+                core.send_last_word(group, group_codec::encode_extra(&Extra::Departure));
             }
         }
         self.groups.leave_on_request(core, re, group);

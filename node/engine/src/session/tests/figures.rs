@@ -82,6 +82,21 @@ fn a_run_that_ends_while_the_tracker_is_away_does_not_wait_for_it() {
     assert_eq!(world.now, start);
 }
 
+#[test]
+fn the_figures_of_the_groups_add_up_to_the_total() {
+    use super::people::{ANN, BOB, camp};
+
+    let mut world = camp();
+    world.answer(BOB, "!p ann hello");
+    world.answer(ANN, "!p bob hello");
+    world.pass(Duration::from_secs(5));
+    assert_eq!(asked(&mut world, ANN).all.protocol.unwrap().data, 0);
+    world.answer(ANN, "hello");
+    world.pass(Duration::from_secs(5));
+    let Figures { all, groups, .. } = asked(&mut world, ANN);
+    assert_eq!((all.protocol.unwrap().data, all.protocol), (2, groups[0].1.protocol));
+}
+
 /// The formulas are those of `docs/teaching.md`.
 #[test]
 fn one_message_at_a_time_costs_what_the_manual_says() {
