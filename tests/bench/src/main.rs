@@ -18,6 +18,7 @@ mod membership;
 mod options;
 mod process;
 mod programs;
+mod requests;
 mod sync;
 mod talk;
 mod tracker_load;
@@ -54,6 +55,9 @@ fn main() -> ExitCode {
         }
         Some(Measure::Wire(options)) => {
             Programs::find().and_then(|programs| wire::measure(&programs, options)).map(|()| 0)
+        }
+        Some(Measure::Requests { nats }) => {
+            requests::measure(nats.as_deref()).map(|()| 0).map_err(|it| it.to_string())
         }
         Some(Measure::Count { check }) => count::measure(check.as_deref()).map_err(|it| it.to_string()),
         &Some(Measure::Counted { load }) => count::run_load(load).map(|()| 0).map_err(|it| it.to_string()),

@@ -71,6 +71,12 @@ pub(crate) struct BenchArgs {
 /// Measurements of other things than messages.
 #[derive(Clone, Debug, Subcommand)]
 pub(crate) enum Measure {
+    /// Print the median round trip of a lone request of 64 bytes, in microseconds.
+    Requests {
+        /// Measure two clients of the NATS server at this address instead.
+        #[arg(long, value_name = "ADDRESS")]
+        nats: Option<String>,
+    },
     /// How long a group takes to agree on a new view after a leave, a join, a crash or a cut that heals
     Membership(ViewChangeBench),
     /// The cost of one tracker with many nodes, and the speed of its answers and changes
