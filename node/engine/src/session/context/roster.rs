@@ -3,6 +3,7 @@
 //! This table is this computer's own. Who has a secret group's key is among the group's facts (`facts/key_holders.rs`).
 //! The time of day only orders the entries here. It decides no expiry and no floor.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -282,7 +283,11 @@ impl Core {
     /// Gives the members of one name their handles, which they would otherwise share until they are met.
     fn tell_namesakes_apart(&mut self, group: GroupName, name: Login) {
         let mut namesakes = Vec::from_iter(self.rosters.entries(group).filter(|(_, it)| it.name == name));
-        namesakes.sort_by_key(|(key, entry)| (self.people.is_successor(*key), entry.met));
+        // Whoever was away hears of several at once, and one may be a stranger whom an admin has taken for the member.
+        namesakes.sort_by_key(|&(key, entry)| {
+            let is_excluded = self.member(group, key).access == Access::Excluded;
+            (self.people.is_successor(key), entry.met, is_excluded, Reverse(entry.seen))
+        });
         if let [(key, _)] = namesakes[..]
             && People::owns_name(self.people.name_of(name, key))
         {
