@@ -6,7 +6,7 @@ use std::net::TcpStream;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use decury::{Group, GroupError, GroupEvent, Node, Order};
+use decury::{Group, GroupEvent, Node, Order};
 
 const CONTENT: [u8; 64] = [b'x'; 64];
 /// The number of round trips, of which the first fifth warm up.
@@ -46,10 +46,11 @@ fn between_nodes() -> Outcome<Duration> {
     median(|| check(&asker.ask(bob.name(), CONTENT).within(PATIENCE)?))
 }
 
-fn echo(group: &Group) -> Result<(), GroupError> {
-    loop {
-        if let GroupEvent::Request(request) = group.next().wait()? {
-            group.answer(&request, &request.payload).wait()?;
+/// The asker notices it if this fails.
+fn echo(group: &Group) {
+    while let Ok(event) = group.next().wait() {
+        if let GroupEvent::Request(request) = event {
+            _ = group.answer(&request, &request.payload).wait();
         }
     }
 }
