@@ -106,6 +106,12 @@ impl Outbox {
         self.messages.len()
     }
 
+    /// Returns the bytes of the queued messages.
+    #[cfg(feature = "io")]
+    pub(crate) fn size(&self) -> usize {
+        self.messages.size()
+    }
+
     /// Returns the number of the last message that was queued, or 0 before the first.
     pub(super) fn last_count(&self) -> u64 {
         self.count

@@ -41,6 +41,14 @@ impl Endpoint {
         Ok(id)
     }
 
+    /// Returns how many fragments the unconfirmed private messages to a node take at most.
+    #[cfg(feature = "io")]
+    pub(crate) fn private_backlog(&self, to: Incarnation) -> usize {
+        let is_to_it =
+            |it: &&Conversation| it.is_speaker() && !it.is_over() && it.peer().id.incarnation == to;
+        self.conversations.of.values().find(is_to_it).map_or(0, Conversation::backlog)
+    }
+
     /// Ends the conversations with a node that are meant for another user than its own.
     pub(in crate::endpoint) fn check_conversations(&mut self, node: Incarnation) {
         if let Some(certificate) = self.channel.certificate(node) {

@@ -154,6 +154,16 @@ impl Conversation {
         !self.outbox.is_empty() || !self.unconfirmed.is_empty()
     }
 
+    /// Returns how many fragments the unconfirmed messages take at most.
+    #[cfg(feature = "io")]
+    pub(super) fn backlog(&self) -> usize {
+        let multicast = &self.live.multicast;
+        let sent = multicast.sent().saturating_sub(multicast.delivered_by_others()) as usize;
+        // A message's head and its rest may each begin another fragment.
+        let queued = self.outbox.size() / crate::base::limits::FRAGMENT_MAX + 2 * self.outbox.len();
+        sent + queued
+    }
+
     /// Sends a message, or queues it while the window is full.
     pub(super) fn send(&mut self, now: Instant, payload: Bytes) -> Result<MessageId, SendError> {
         if self.over || !self.is_speaker() {

@@ -93,6 +93,10 @@ impl Requests {
         self.open.len() + self.ended.len()
     }
 
+    pub(super) fn is_any_open(&self) -> bool {
+        !self.open.is_empty()
+    }
+
     /// Begins a request to a member of this view.
     pub(super) fn begin(&mut self, to: ViewMember, view: ViewId, deadline: Option<Instant>) -> RequestNumber {
         let number = self.next;

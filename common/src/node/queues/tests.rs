@@ -497,6 +497,25 @@ fn requests_whose_askers_have_given_up_leave_the_inbox_and_make_room() {
 }
 
 #[test]
+fn withdrawals_reach_a_member_who_is_far_behind() {
+    for (count, size) in [(50, 60_000), (2 * UNDELIVERED_MAX, 1)] {
+        let mut net = Net::with_handles(2);
+        // Nothing is confirmed behind an unread message.
+        assert!(net.send_to(1, b"first"));
+        let mut calls = Vec::from_iter((0..count).map(|_| net.asking(1)));
+        for _ in 0..20 {
+            for asking in &mut calls {
+                assert_eq!(net.ask(asking, &vec![1; size]), Poll::Pending);
+            }
+            net.pass(Duration::from_millis(50));
+        }
+        drop(calls);
+        net.pass(Duration::from_secs(1));
+        assert_eq!(net.requests(1).len(), 0, "of {count}");
+    }
+}
+
+#[test]
 fn a_withdrawn_request_is_confirmed_with_the_message_before_it() {
     let mut net = Net::with_handles(2);
     assert!(net.send_to(1, b"first"));

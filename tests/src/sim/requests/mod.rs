@@ -106,7 +106,8 @@ fn converge(
     hosts: usize,
 ) -> Result<(), (&'static str, &'static str)> {
     let wait = |world: &mut World, broken, is_done: &dyn Fn(&Journal) -> bool| {
-        world.run_until(CONVERGES_WITHIN, |_| is_done(&journal.borrow())).then_some(()).ok_or(broken)
+        let has_happened = world.run_until(CONVERGES_WITHIN, |_| is_done(&journal.borrow()));
+        if has_happened { Ok(()) } else { Err(broken) }
     };
     let is_idle =
         |journal: &Journal| journal.waiting.values().all(|calls| *calls == 0) && journal.unread.is_empty();

@@ -6,6 +6,7 @@ use bytes::Bytes;
 
 use super::{Stay, Turn};
 use crate::base::id::{Incarnation, MessageId, UserName};
+use crate::base::limits::{FRAGMENTS_MAX, UNDELIVERED_MAX};
 use crate::base::time::Instant;
 use crate::endpoint::{DirectKind, Endpoint, Event, SendError, Tag, ViewMember};
 use crate::node::queues::direct::Place;
@@ -18,6 +19,11 @@ use crate::node::{Direct, GroupEvent, Request};
 /// The reasons of the members that answer no requests at all.
 const IS_PERSON: &str = "this is a person's messenger, which answers no requests";
 const HAS_NO_HANDLE: &str = "this program answers no requests in this group";
+
+/// The unconfirmed fragments from which a conversation takes only withdrawals, while a request is open.
+///
+/// A member who reads nothing accepts [`UNDELIVERED_MAX`] fragments. Each of them could be a request, so half of them stay free.
+const BACKLOG_MAX: usize = UNDELIVERED_MAX / 2 - FRAGMENTS_MAX - 1;
 
 impl Stay {
     /// Passes on as much as each member's conversation accepts.
@@ -47,6 +53,10 @@ impl Stay {
                 }
                 Some(false) => {}
             }
+        }
+        let must_leave_room = requests.is_any_open() && !matches!(message.kind, DirectKind::Withdrawal(_));
+        if must_leave_room && turn.endpoint.private_backlog(to.id.incarnation) >= BACKLOG_MAX {
+            return Poll::Pending;
         }
         let sent = self.send_direct(turn, requests, to, message);
         match (sent, message.kind) {
