@@ -31,7 +31,9 @@ impl<S: DirectoryStore> Server<S> {
         } else {
             now.since(self.leases.heard_at(sought).unwrap_or(Instant::ZERO))
         };
-        if let Some(contact) = self.contact_of(stream).filter(|_| sought != stream) {
+        if sought != stream
+            && let Some(contact) = self.contact_of(stream)
+        {
             if is_elsewhere {
                 self.seek_elsewhere(user, &contact);
             }

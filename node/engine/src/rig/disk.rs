@@ -73,6 +73,12 @@ impl NodeDisk {
         database.discard_user().and_then(|()| database.set_user(user)).expect("a writable database");
     }
 
+    /// Returns the data as a restored backup has it.
+    pub fn into_restored(mut self) -> NodeDisk {
+        self.unshared().note_other_computer().expect("a writable database");
+        self
+    }
+
     /// Stores a record for the next session to find. The present one does not learn of it.
     #[cfg(test)]
     pub(crate) fn plant(&mut self, record: decury_model::JournalRecord) {

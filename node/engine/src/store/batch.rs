@@ -16,6 +16,7 @@ use decury_model::records::journal_record::{ErasedOn, KNOWN_PEERS_MAX, PeerAddre
 use decury_model::{Chat, JournalRecord, Person, StoreReply, StoreTask};
 use rusqlite::{CachedStatement, Error, Params, ToSql, Transaction, params};
 
+use super::format::NOTE_OTHER_COMPUTER;
 use super::offers::Offers;
 use super::reading::{self, Talk};
 use super::row::{COUNT_BITS, chat_key, encoded_column, id_columns, number, time_column};
@@ -279,6 +280,7 @@ impl<'a> Batch<'a> {
                 self.execute("INSERT OR IGNORE INTO namesakes VALUES (?)", params![key.0])
             }
             JournalRecord::DiscardedKeyGone => self.set_fact("discarded", None::<&[u8]>),
+            JournalRecord::OwnComputerMet => self.execute(NOTE_OTHER_COMPUTER, []),
             JournalRecord::TokenKnown(tracker, token) => {
                 self.set_fact(&format!("token {tracker}"), Some(token.to_bytes()))
             }

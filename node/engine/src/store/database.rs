@@ -20,7 +20,7 @@ use rusqlite::{Connection, Error, MAIN_DB, params};
 
 use super::batch::{Batch, Outcome, StoredChats};
 use super::export::{Exportable, export};
-use super::format::FORMAT;
+use super::format::{FORMAT, NOTE_OTHER_COMPUTER};
 use super::former_files::{Conversion, ConversionError};
 use super::limit;
 use super::offers::Offers;
@@ -223,9 +223,14 @@ impl Database {
     pub(crate) fn discard_user(&self) -> Result<(), Error> {
         let sql = "INSERT OR REPLACE INTO facts SELECT 'discarded', value FROM facts WHERE name = 'user'";
         self.connection.execute(sql, [])?;
+        self.note_other_computer()?;
         // The user has chosen that name for the key that goes.
         self.connection.execute("DELETE FROM choices WHERE subject = 'nick'", [])?;
         self.connection.execute("INSERT OR REPLACE INTO facts VALUES ('awaits_files', 1)", []).map(drop)
+    }
+
+    pub(crate) fn note_other_computer(&self) -> Result<(), Error> {
+        self.connection.execute(NOTE_OTHER_COMPUTER, []).map(drop)
     }
 
     /// Reads the state that a session would start with now.

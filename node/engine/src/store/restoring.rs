@@ -140,6 +140,7 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
         unsent_files: Offers { db, me }.unsent()?,
         last_file: db.query_row(FACT, ["last_file"], |row| row.get(0)).optional()?.unwrap_or(0),
         awaits_own_files: db.prepare(FACT)?.exists(["awaits_files"])?,
+        has_other_computer: db.prepare(FACT)?.exists(["other_computer"])?,
         excess: None,
         history_limit: u64::MAX,
         unanswered: unanswered(db)?,

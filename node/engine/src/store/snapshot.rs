@@ -13,6 +13,7 @@ use decury_files::database::DatabaseError;
 use decury_files::private_file;
 use thiserror::Error;
 
+use super::format::NOTE_OTHER_COMPUTER;
 use super::scratch::Scratch;
 use super::{FORMAT, STORE_FILE};
 
@@ -54,9 +55,14 @@ pub fn take(store: &Path, place: &Path) -> Result<Scratch, SnapshotError> {
     }
 }
 
-/// Opens a copy of a store, and closes it again. Another program's database may have the same number of its format.
+/// Opens a copy of a store, notes there that the original exists, and closes it again.
 pub fn check(copy: &Path) -> Result<(), DatabaseError> {
-    FORMAT.open(copy, |store| store.prepare("SELECT text FROM messages").map(drop)).map(drop)
+    let opened = FORMAT.open(copy, |store| {
+        // Another program's database may have the same number of its format.
+        store.prepare("SELECT text FROM messages")?;
+        store.execute(NOTE_OTHER_COMPUTER, [])
+    });
+    opened.map(drop)
 }
 
 /// Lets an error about a copy name the store, since the copy is deleted by the time that the user reads it.

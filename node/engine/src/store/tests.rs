@@ -72,6 +72,7 @@ fn nothing_restored(user: UserSecret) -> Restored {
         removed: Default::default(),
         last_file: 0,
         awaits_own_files: false,
+        has_other_computer: false,
         backlogs: BTreeMap::new(),
         people: Vec::new(),
         facts: BTreeMap::new(),

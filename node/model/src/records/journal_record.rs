@@ -141,6 +141,8 @@ pub enum JournalRecord {
     Namesake(UserKey),
     /// The key that pairing has discarded has left its groups, and is forgotten.
     DiscardedKeyGone,
+    /// Another computer of the user has been in reach for the first time.
+    OwnComputerMet,
     /// The UDP socket's port.
     Bound {
         /// The port, never 0.
@@ -517,6 +519,8 @@ pub struct Restored {
     pub last_file: u32,
     /// Whether this is a new computer that has yet to say that it has its user's files.
     pub awaits_own_files: bool,
+    /// Whether the user has had another computer: this one has met it, was paired with it, or was restored from its backup.
+    pub has_other_computer: bool,
     /// For members who were away, the messages that their mailboxes may lack.
     pub backlogs: BTreeMap<(GroupName, UserName), StoredBacklog>,
     /// What is known about people.

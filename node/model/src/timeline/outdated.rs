@@ -83,6 +83,7 @@ impl Outdated {
             | Record::PeerSeen(_)
             | Record::TrackerMet { .. }
             | Record::DiscardedKeyGone
+            | Record::OwnComputerMet
             | Record::Bound { .. }
             | Record::TrackerAdopted { .. }
             | Record::TokenKnown(..)

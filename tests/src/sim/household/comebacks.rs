@@ -14,16 +14,18 @@ const VISIT: Duration = Duration::from_secs(20);
 
 impl HouseholdRun<'_> {
     pub(super) fn comeback(&mut self) -> Verdict {
-        // Promised: "if a clock is wrong by hours, or a computer that has slept through it all first meets a program of the library"
-        let can_mislead = self.has_library_member();
-        if self.setup.has_wrong_clock() || (can_mislead && self.setup.has_backups) {
+        // Promised: "An absence from a secret group goes by the clocks too."
+        if self.setup.has_wrong_clock() {
             return Ok(());
         }
         let mut others = self.syncing_people();
         let mut candidates = others.clone();
         candidates.retain(|host| ![Some(FOUNDER), self.setup.always_on].contains(&Some(*host)));
         candidates.sort_by_key(|host| Some(*host) != self.setup.twin_of);
-        let Some(&eve) = candidates.first().filter(|_| others.len() > 2) else { return Ok(()) };
+        if others.len() < 3 || candidates.is_empty() {
+            return Ok(());
+        }
+        let eve = candidates[0];
         others.retain(|host| *host != eve);
         let (ann, cid) = (others[0], self.pick(&others[1..]));
         let computers = self.computers(eve);
@@ -32,7 +34,7 @@ impl HouseholdRun<'_> {
 
         let leaver = self.pick(&computers);
         let mut aware = computers.clone();
-        aware.retain(|host| *host == leaver || can_mislead || self.rng.chance(1, 2));
+        aware.retain(|host| *host == leaver || self.rng.chance(1, 2));
         self.leave_together(leaver, &aware, &[ann, cid])?;
         self.talk_about(eve, ann, cid)?;
         let returner = self.pick(&aware);
@@ -98,11 +100,6 @@ impl HouseholdRun<'_> {
         let greeting = self.write(inviter, "", "");
         self.wait(|_, diary| checks::has_text(diary, computer, greeting, "greetings"))?;
         self.world.run_for(self.rng.between(Duration::ZERO, VISIT));
-        // Promised: "A backup from before she left goes by her clock, and misses what a slower clock dates before her return."
-        if self.setup.has_backups && self.setup.clocks[inviter.0] < self.setup.clocks[computer.0] {
-            let with_greeting = self.all_messages();
-            self.diary.borrow_mut().users[user.0].before_return.extend(with_greeting);
-        }
         self.night();
         Ok(())
     }

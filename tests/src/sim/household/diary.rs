@@ -282,7 +282,7 @@ impl Diary {
     pub(super) fn restore(&mut self, host: HostId, Backup { disk, meetings, texts }: Backup) {
         self.deletions.note_restored(host);
         let user = &mut self.users[host.0];
-        user.restored = Some(disk);
+        user.restored = Some(disk.into_restored());
         user.meetings = meetings;
         user.texts.extend(texts);
         user.got.clear();
@@ -488,7 +488,8 @@ impl Diary {
     pub(super) fn note_view(&mut self, host: HostId, view: &ViewInfo) -> Verdict {
         let owners = view.members.iter().filter_map(|member| self.owners.get(&member.key?));
         let users = BTreeSet::from_iter(owners.copied());
-        let ousted = self.seated.difference(&users).next().copied().filter(|_| self.seated.contains(&host));
+        let is_seated = self.seated.contains(&host);
+        let ousted = if is_seated { self.seated.difference(&users).next().copied() } else { None };
         self.users[host.0].view = Some((view.id, users));
         self.users[host.0].placed = None;
         require(ousted.is_none(), "places stay", || format!("{host} is parted from {ousted:?}"))

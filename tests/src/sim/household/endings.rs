@@ -159,7 +159,8 @@ impl HouseholdRun<'_> {
         let members = self.members();
         let laptop = self.setup.twin().filter(|twin| members.contains(twin));
         // After a new key, a tablet would have to be added again.
-        let stolen = laptop.filter(|_| self.setup.tablet().is_none_or(|tablet| !self.has_joined(tablet)));
+        let has_tablet = self.setup.tablet().is_some_and(|tablet| self.has_joined(tablet));
+        let stolen = if has_tablet { None } else { laptop };
         let has_one_computer = |user| self.computers(user).len() == 1;
         match (rng.below(10), stolen) {
             _ if self.syncing_people().len() < 2 => None,

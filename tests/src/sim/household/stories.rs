@@ -95,7 +95,9 @@ impl HouseholdRun<'_> {
             })
         })?;
         self.count_out(user);
-        if let Some(program) = self.setup.library.filter(|_| self.has_library_member()) {
+        if self.has_library_member()
+            && let Some(program) = self.setup.library
+        {
             let join = self.invitation_of(admin)?;
             self.morning(&[program]);
             self.type_line(program, join);

@@ -179,7 +179,9 @@ impl Carrier {
         if self.bag.from(core.me).next().is_some() {
             let members: BTreeSet<UserKey> = core.endpoint.certificates().map(|its| its.user).collect();
             for key in members {
-                if let Some(node) = node_of(core, key).filter(|_| core.shares_a_group(key)) {
+                if core.shares_a_group(key)
+                    && let Some(node) = node_of(core, key)
+                {
                     self.entrust_own(core, &node, key);
                 }
             }

@@ -12,7 +12,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use decury::base::id::GroupName;
+use decury::base::id::{GroupName, Incarnation};
 use decury::base::limits::GROUPS_MAX;
 use decury::endpoint::StoredMessage;
 use decury_model::groups::conversation::GroupIdentity;
@@ -111,18 +111,31 @@ impl Core {
 
     /// Ends an absence, now that one of the user's computers has caught up with a member.
     ///
-    /// That member may lack what others have written about her, so it ends no earlier than now. The slowest clock says when that is.
-    /// Otherwise a clock that is ahead would hide the messages after her return.
+    /// That member may lack what others have written about her, so it ends no earlier than now.
     pub(super) fn end_absence(&mut self, group: GroupName) {
         if self.absence_end(group) != Some(LASTING) {
             return;
         }
-        let members = self.view(group).into_iter().flat_map(|view| view.members);
-        let clocks =
-            members.filter_map(|member| self.endpoint.time_of_day_at(self.now, member.id.incarnation));
-        let now = clocks.fold(self.time_of_day(), u64::min);
-        let end = now.max(self.sort_times.above_past(group));
+        let end =
+            self.by_slowest_clock(group, None, self.time_of_day()).max(self.sort_times.above_past(group));
         self.append(JournalRecord::Absence { group, until: Some(end) });
+    }
+
+    /// Converts a date of this computer to the slowest clock in a group's view, or of the member who is about to let it in.
+    ///
+    /// Otherwise a clock that is ahead would hide the messages after the user's return.
+    pub(crate) fn by_slowest_clock(
+        &self,
+        group: GroupName,
+        doorkeeper: Option<Incarnation>,
+        date: u64,
+    ) -> u64 {
+        let members = self.view(group).into_iter().flat_map(|view| view.members);
+        let nodes = members.map(|member| member.id.incarnation).chain(doorkeeper);
+        let clocks = nodes.filter_map(|node| self.endpoint.time_of_day_at(self.now, node));
+        let own = self.time_of_day();
+        let lead = own - clocks.fold(own, u64::min);
+        date.saturating_sub(lead)
     }
 
     /// Whether another member has written a message while the user was out. A deletion has no text, and may concern what she has.

@@ -234,7 +234,7 @@ impl Core {
             absences: absences::Absences::new(restored),
             seclusion: seclusion::Seclusion::new(restored),
             stays: stays::OwnStays::new(restored),
-            devices: own_nodes::OwnNodes::default(),
+            devices: own_nodes::OwnNodes { has_had_any: restored.has_other_computer, ..Default::default() },
             turns: turns::Turns::default(),
             offer_numbers: offer_numbers::OfferNumbers::new(config.name, restored),
             elsewhere: elsewhere::UnconfirmedElsewhere::new(restored),

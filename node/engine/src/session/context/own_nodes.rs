@@ -18,6 +18,8 @@ pub(crate) struct OwnNodes {
     pub(crate) nodes: BTreeMap<Incarnation, OwnNode>,
     /// The time of day at this node's start, as it has told them.
     pub(crate) started: u64,
+    /// Whether the user has had another computer, in this run or before. She may have done anything there.
+    pub(crate) has_had_any: bool,
 }
 
 #[derive(Clone, Debug)]

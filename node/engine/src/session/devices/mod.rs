@@ -157,6 +157,10 @@ impl Devices {
             core.notice(None, if was_alone { DeviceNotice::Met } else { DeviceNotice::Gone });
             self.given_up.clear();
         }
+        if !core.devices.is_empty() && !core.devices.has_had_any {
+            core.devices.has_had_any = true;
+            core.append(JournalRecord::OwnComputerMet);
+        }
         self.send(core);
         self.follow(core);
     }

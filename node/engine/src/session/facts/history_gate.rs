@@ -3,6 +3,9 @@
 //! Eve's desktop may have slept through her departure and her return. When it wakes, it catches up at once, and would show what was
 //! written about her. Only the members can tell it, and they send her signed return just before their facts. So the first message
 //! that catching up brings waits for those, and the group's other events wait behind it. That usually takes a round trip.
+//!
+//! A program of the library knows nothing of her departure. If her desktop meets only programs, it therefore takes no one else's
+//! earlier messages from them. Sync brings those once it meets a person, who can tell it first.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +16,7 @@ use decury::identity::UserKey;
 use decury_model::groups::roster::ROSTER_ENTRIES;
 
 use super::{Facts, KnownGroup};
-use crate::session::context::Core;
+use crate::session::context::{Core, Member};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct HistoryGate {
@@ -61,11 +64,30 @@ impl KnownGroup {
     }
 }
 
+/// Whether a message may stem from an absence of the user, and no one is here who would know.
+fn lacks_witness(core: &Core, &Message { group, from, .. }: &Message) -> bool {
+    let may_have_left =
+        core.secrets.contains(group) && core.devices.has_had_any && !core.rosters.awaits_first(group);
+    if !may_have_left {
+        return false;
+    }
+    let members = core.endpoint.view(group).map(|latest| latest.members).unwrap_or_default();
+    let is_author_here = members.iter().any(|member| member.name == from);
+    let mut others = members.iter().filter(|member| member.key != Some(core.me));
+    let has_only_programs = others.all(|member| core.is_library_program(member.id.incarnation));
+    let can_sync_later = core.members(group, Member::is_away).next().is_some();
+    has_only_programs && !is_author_here && can_sync_later
+}
+
 impl Facts {
-    /// Returns a message from the endpoint, unless it must wait.
+    /// Returns a message from the endpoint, unless it must wait, or is left to sync.
     #[must_use]
     pub(crate) fn pass_gate(&mut self, core: &mut Core, message: Message) -> Option<Message> {
         let group = message.group;
+        if message.caught_up && lacks_witness(core, &message) {
+            core.rosters.note_gap(group);
+            return None;
+        }
         match self.groups.get_mut(&group) {
             Some(known) if message.caught_up && known.must_hold_history(core, group) => {
                 debug_assert!(known.gate.held.is_none(), "the endpoint keeps the later events");

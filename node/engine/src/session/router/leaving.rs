@@ -165,7 +165,10 @@ impl Session {
         if core.absence_end(group) <= Some(presence.at) {
             core.prolong_absence(group, returned_at.map_or(LASTING, |at| at.min(core.time_of_day())));
         }
-        let at = returned_at.unwrap_or(core.time_of_day()).max(presence.at.saturating_add(1));
+        // A computer that has slept through it all takes this date for the end of her absence.
+        let date = core.by_slowest_clock(group, node, returned_at.unwrap_or(core.time_of_day()));
+        let end = core.absence_end(group).filter(|end| *end > presence.at).unwrap_or(LASTING);
+        let at = date.min(end).max(presence.at.saturating_add(1));
         let back = Presence::signed(core.letters.user(), id, at, true);
         let members =
             core.view(group).into_iter().flat_map(|view| view.members).map(|member| member.id.incarnation);

@@ -3,6 +3,7 @@
 use super::devices::second;
 use super::invitation::{accept, invite};
 use super::people::{ANN, BOB, CID, camp, come_back, stop};
+use super::program::BOT;
 use super::stories::{run, stored};
 use super::world::{EPOCH, SessionWorld, address};
 use super::*;
@@ -102,4 +103,52 @@ fn a_clock_that_is_ahead_hides_nothing_after_the_return() {
     run(&mut world, bob, "while he sleeps");
     let cid = come_back(&mut world, CID, None);
     assert_eq!(stored(&mut world, cid, "#camp"), ["before", "welcome back", "while he sleeps"]);
+}
+
+#[test]
+fn a_computer_that_meets_only_a_program_waits_for_a_person_to_say_what_it_may_read() {
+    for has_left in [true, false] {
+        let mut world = camp();
+        world.add_bot(ANN);
+        let desktop = second(&mut world, CID);
+        stop(&mut world, desktop);
+        if has_left {
+            run(&mut world, CID, "!e camp");
+        }
+        stop(&mut world, CID);
+        run(&mut world, ANN, "about Cid");
+        world.write_as_bot("21 degrees");
+        stop(&mut world, ANN);
+        stop(&mut world, BOB);
+
+        let desktop = come_back(&mut world, desktop, None);
+        world.answer(desktop, &format!("!peer {}", address(BOT)));
+        world.pass(30 * SECOND);
+        assert_eq!(stored(&mut world, desktop, "#camp"), ["21 degrees"], "{has_left}");
+
+        come_back(&mut world, ANN, None);
+        world.pass(30 * SECOND);
+        let has_it = stored(&mut world, desktop, "#camp").contains(&"about Cid".to_owned());
+        assert_eq!(has_it, !has_left);
+    }
+}
+
+#[test]
+fn a_computer_that_learns_of_the_return_from_the_members_goes_by_their_slower_clocks() {
+    let mut world = camp();
+    let desktop = second(&mut world, CID);
+    stop(&mut world, desktop);
+    let now = world.now;
+    world.nodes[CID].session.set_epoch(now, EPOCH + 60_000_000);
+    run(&mut world, CID, "!e camp");
+    run(&mut world, ANN, "about Cid");
+    world.pass(90 * SECOND);
+    let invitation = invite(&mut world, ANN);
+    accept(&mut world, CID, &invitation);
+    world.pass(10 * SECOND);
+    run(&mut world, ANN, "welcome back");
+    stop(&mut world, CID);
+    let desktop = come_back(&mut world, desktop, None);
+    world.pass(30 * SECOND);
+    assert_eq!(stored(&mut world, desktop, "#camp"), ["welcome back"]);
 }

@@ -234,15 +234,20 @@ fn a_private_message_that_the_other_computer_has_brought_is_not_shown_again() {
     assert_eq!(stored(&mut world, ann, "@bob"), ["psst"]);
 }
 
-#[test]
-fn a_new_computer_posts_to_the_mailboxes_of_members_whom_it_has_never_met() {
+fn ann_and_bob_at_a_tracker() -> (SessionWorld, [usize; 2]) {
     let mut world = camp();
     world.start_tracker();
     world.trackers = vec![world::tracker_address().into()];
     for node in [ANN, BOB, CID] {
         stop(&mut world, node);
     }
-    let [desk, bob] = [ANN, BOB].map(|node| come_back(&mut world, node, None));
+    let nodes = [ANN, BOB].map(|node| come_back(&mut world, node, None));
+    (world, nodes)
+}
+
+#[test]
+fn a_new_computer_posts_to_the_mailboxes_of_members_whom_it_has_never_met() {
+    let (mut world, [desk, bob]) = ann_and_bob_at_a_tracker();
     world.submit(bob, Command::Keep { group: world::group("camp"), is_on: true });
     world.wait(bob, |event| is_notice(event, "keep_on"));
     world.pass(SECOND);
@@ -258,13 +263,7 @@ fn a_new_computer_posts_to_the_mailboxes_of_members_whom_it_has_never_met() {
 
 #[test]
 fn the_computer_that_is_not_signed_in_writes_to_a_mailbox_and_gets_the_receipt() {
-    let mut world = camp();
-    world.start_tracker();
-    world.trackers = vec![world::tracker_address().into()];
-    for node in [ANN, BOB, CID] {
-        stop(&mut world, node);
-    }
-    let [desk, bob] = [ANN, BOB].map(|node| come_back(&mut world, node, None));
+    let (mut world, [desk, bob]) = ann_and_bob_at_a_tracker();
     stop(&mut world, bob);
     let laptop = second(&mut world, desk);
     assert_eq!([desk, laptop].map(|node| world.nodes[node].session.core.is_signed_in()), [false, true]);
