@@ -35,6 +35,8 @@ pub(crate) struct Intake {
     unopened: BTreeSet<GroupName>,
     /// The messages in a group's letters whose withdrawals have come with them, each with the author of that withdrawal.
     withdrawn: Recent<MessageId, UserName>,
+    /// The messages in each group's last letters. A member has meant those for this user.
+    in_letters: BTreeMap<GroupName, BTreeSet<MessageId>>,
 }
 
 impl Intake {
@@ -44,11 +46,18 @@ impl Intake {
             erasures: restored.erasures.clone(),
             unopened: BTreeSet::new(),
             withdrawn: Recent::new(UNSHOWN_MAX),
+in_letters: BTreeMap::new(),
         }
     }
 
-    /// Notes the withdrawals among a group's letters, so that no event shows the texts that they take back.
+    pub(crate) fn is_in_letter(&self, group: GroupName, id: MessageId) -> bool {
+        self.in_letters.get(&group).is_some_and(|ids| ids.contains(&id))
+    }
+
+    /// Notes a group's letters, before the endpoint delivers their messages.
     pub(crate) fn note_letters(&mut self, group: GroupName, messages: &[StoredMessage]) {
+        self.in_letters.insert(group, messages.iter().map(|message| message.id).collect());
+        // No event may show a text that one of them takes back.
         for message in messages {
             if let Some(target) = payload::withdrawn_by(Chat::Group(group), &message.payload) {
                 self.withdrawn.insert(target, message.from);

@@ -5,15 +5,18 @@
 //! that catching up brings waits for those, and the group's other events wait behind it. That usually takes a round trip.
 //!
 //! A program of the library knows nothing of her departure. If her desktop meets only programs, it therefore takes no one else's
-//! earlier messages from them. Sync brings those once it meets a person, who can tell it first.
+//! earlier messages from them. Sync brings those once it meets a person, who can tell it first. A letter can bring them
+//! too, but the endpoint then takes them for duplicates, so they are kept for that.
 
 use std::collections::BTreeSet;
 
 use decury::base::id::GroupName;
+use decury::base::limits::STORE_MESSAGES;
 use decury::base::time::Instant;
 use decury::endpoint::Message;
 use decury::identity::UserKey;
 use decury_model::groups::roster::ROSTER_ENTRIES;
+use decury_model::{Accepted, Chat, JournalRecord};
 
 use super::{Facts, KnownGroup};
 use crate::session::context::{Core, Member};
@@ -24,6 +27,8 @@ pub(super) struct HistoryGate {
     heard: BTreeSet<UserKey>,
     /// The message that waits, and until when.
     held: Option<(Box<Message>, Instant)>,
+    /// The messages for which no one has vouched, the oldest first.
+    unvouched: Vec<Message>,
 }
 
 impl HistoryGate {
@@ -38,6 +43,11 @@ impl HistoryGate {
     pub(super) fn handle_view(&mut self, core: &Core, group: GroupName) {
         let members = core.endpoint.view(group).map(|latest| latest.members).unwrap_or_default();
         self.heard.retain(|key| members.iter().any(|member| member.key == Some(*key)));
+    }
+
+    /// Forgets the messages that have come by another route.
+    fn note_accepted(&mut self, accepted: &Accepted) {
+        self.unvouched.retain(|it| accepted.messages.iter().all(|(message, _)| message.id != it.id));
     }
 
     pub(super) fn deadline(&self) -> Option<Instant> {
@@ -65,10 +75,10 @@ impl KnownGroup {
 }
 
 /// Whether a message may stem from an absence of the user, and no one is here who would know.
-fn lacks_witness(core: &Core, &Message { group, from, .. }: &Message) -> bool {
+fn lacks_witness(core: &Core, &Message { group, from, id, .. }: &Message) -> bool {
     let may_have_left =
         core.secrets.contains(group) && core.devices.has_had_any && !core.rosters.awaits_first(group);
-    if !may_have_left {
+    if !may_have_left || core.intake.is_in_letter(group, id) {
         return false;
     }
     let members = core.endpoint.view(group).map(|latest| latest.members).unwrap_or_default();
@@ -86,6 +96,10 @@ impl Facts {
         let group = message.group;
         if message.caught_up && lacks_witness(core, &message) {
             core.rosters.note_gap(group);
+            let unvouched = &mut self.groups.entry(group).or_default().gate.unvouched;
+            if unvouched.len() < STORE_MESSAGES {
+                unvouched.push(message);
+            }
             return None;
         }
         match self.groups.get_mut(&group) {
@@ -102,7 +116,12 @@ impl Facts {
     /// Returns a message that has waited long enough, and lets its group go on.
     pub(crate) fn poll_gate(&mut self, core: &mut Core) -> Option<Message> {
         for (&group, KnownGroup { gate, .. }) in &mut self.groups {
-            let Some(until) = gate.deadline() else { continue };
+            let Some(until) = gate.deadline() else {
+                match gate.unvouched.iter().position(|it| core.intake.is_in_letter(group, it.id)) {
+                    Some(place) => return Some(gate.unvouched.remove(place)),
+                    None => continue,
+                }
+            };
             let unheard = gate.unheard(core, group);
             if unheard.is_empty() || until <= core.now {
                 gate.heard.extend(unheard);
@@ -111,6 +130,19 @@ impl Facts {
             }
         }
         None
+    }
+
+    /// Follows the messages that are stored, and the end of a sync.
+    pub(crate) fn follow_gate(&mut self, record: &JournalRecord) {
+        match record {
+            JournalRecord::Accepted(accepted @ Accepted { chat: Chat::Group(group), .. }) => {
+                self.groups.entry(*group).and_modify(|known| known.gate.note_accepted(accepted));
+            }
+            JournalRecord::Synced { group } => {
+                self.groups.entry(*group).and_modify(|known| known.gate.unvouched.clear());
+            }
+            _ => {}
+        }
     }
 
     /// Notes that this computer has slept. Its views are stale, and their members may know more by now.

@@ -157,6 +157,10 @@ impl Session {
         if is_leaving {
             return;
         }
+        // Her return goes by this member's clock, which is known after a round trip. He repeats his question.
+        if node.is_some_and(|node| core.endpoint.time_of_day_at(core.now, node).is_none()) {
+            return;
+        }
         // She has returned before, or on another computer, or does so now.
         let returned_at = match core.returns_to(group) {
             true => Some(choices.date_of(group)),

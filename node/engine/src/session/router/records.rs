@@ -11,6 +11,7 @@ impl Session {
         while let Some(task) = self.core.journal.poll_new() {
             if let StoreTask::Append(record) = &task {
                 self.sync.handle_record(&mut self.core, record);
+                self.facts.follow_gate(record);
                 may_be_renamed |= !matches!(record, JournalRecord::Accepted(_));
                 match record {
                     JournalRecord::Accepted(accepted) => {
