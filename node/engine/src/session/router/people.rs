@@ -87,6 +87,8 @@ impl Session {
         }
         core.update_people(|people| people.edit(user, key, |person| person.is_blocked = is_on));
         core.report_change(re, PeopleNotice::Blocked(user, is_on));
+        // That user may have chosen a group's title.
+        self.facts.show_changes(core);
         if is_on {
             core.push(Effect::Recall(user, key, Recall::Blocked));
         }

@@ -121,10 +121,14 @@ impl Stage {
     /// Gives the steps something to refer to: a title, a private message, a file, and a message of each member.
     fn talk(&mut self) {
         let (ann, bob) = (&mut self.ann.node, &mut self.bob.node);
-        for line in ["!w home", "!topic Miller family", "!w lobby", "!p ann psst", "!send lobby notes.txt"] {
+        // After a block, the release hides a title of Bob's at some later time, which no step can wait for.
+        for line in ["!w home", "!topic Miller family", "!w lobby"] {
+            ask(ann, line);
+        }
+        for line in ["!p ann psst", "!send lobby notes.txt"] {
             ask(bob, line);
         }
-        ann.event("the title", |event| event["text"] == "Miller family");
+        bob.event("the title", |event| event["text"] == "Miller family");
         ann.event("the file", |event| event["event"] == "file");
         bob.event("the receipt", |event| event["event"] == "receipt");
         bob.types("hello");
