@@ -136,10 +136,6 @@ impl HouseholdRun<'_> {
         }
         self.count("departures");
         self.leave(leaver, FOUNDER)?;
-        // Promised: "A program of the library lets in a computer that has slept through its user's departure"
-        if self.has_library_member() {
-            return Ok(());
-        }
         computers[1..].iter().try_for_each(|&other| self.return_unaware(other))
     }
 
