@@ -9,9 +9,11 @@ import { button, says, sees, world, write } from './steps.js';
 import { withOldIndex } from './videos.js';
 import { FIREFOX } from './world.js';
 
-test('Firefox shows the conversation, writes, sends a photo, and plays what Chromium has recorded or cleaned', { skip: !FIREFOX && 'needs Firefox' }, async (t) => {
+const MICROPHONE = { 'media.navigator.streams.fake': true, 'media.navigator.permission.disabled': true };
+
+test('Firefox shows the conversation, writes, sends a photo, and each browser plays what the other has made', { skip: !FIREFOX && 'needs Firefox' }, async (t) => {
   const [ann, bob] = await Promise.all(['ann', 'bob'].map((name) => world.node(name, '--join', 'lobby')));
-  const browser = await launch({ browser: 'firefox', executablePath: FIREFOX, timeout: 120_000, defaultViewport: { width: 1000, height: 700 } });
+  const browser = await launch({ browser: 'firefox', executablePath: FIREFOX, timeout: 120_000, defaultViewport: { width: 1000, height: 700 }, extraPrefsFirefox: MICROPHONE });
   t.after(() => browser.close());
   const page = await browser.newPage();
   const errors = [];
@@ -50,6 +52,14 @@ test('Firefox shows the conversation, writes, sends a photo, and plays what Chro
     return player.duration;
   });
   assert.ok(seconds > 0.5 && seconds < 30, `${seconds} s`);
+
+  await page.click('#record');
+  await page.waitForSelector('[role=timer]::-p-text(0:02)');
+  await page.click('#send-voice');
+  await bobs.locator('.sound:not(.own) audio[src]').evaluate(async (player) => {
+    await player.play();
+    await new Promise((resolve, reject) => Object.assign(player, { onended: resolve, onerror: () => reject(player.error.message) }));
+  });
 
   await attach(bobs, { name: 'turned.mp4', buffer: withOldIndex() });
   await page.waitForSelector('video[src]');

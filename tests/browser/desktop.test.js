@@ -344,6 +344,7 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await Promise.all([says(bob, 'with the new key'), says(cid, 'before')]);
     assert.doesNotMatch(await cid.getByRole('log').textContent(), /#mum/);
     await write(cid, '!topic Not #mum-dad');
+    await button(cid, 'Run the command').click();
     await cid.getByRole('log').getByText('named the group “Not #mum-dad”').waitFor();
     const onlyEntry = button(cid.getByRole('navigation'), /^bob/);
     await onlyEntry.click();

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { attach, host, suitsFingers, visitor } from './phone.js';
 import { photo } from './samples.js';
-import { button, isAccessible, lobby, log, says, sees, world, write } from './steps.js';
+import { button, command, isAccessible, lobby, log, says, sees, world, write } from './steps.js';
 import { leavesOnly } from './traces.js';
 
 const entry = (page, chat) => page.locator(`#conversations [data-chat="${chat}"]`);
@@ -12,7 +12,7 @@ const entry = (page, chat) => page.locator(`#conversations [data-chat="${chat}"]
 test('a conversation has its own draft and search, and leaves nothing behind when it is deleted', async () => {
   const [, [ann, bob]] = await lobby('ann', 'bob');
   await write(bob, 'dinner for all');
-  await write(bob, '!p ann a regrettable dinner');
+  await command(bob, '!p ann a regrettable dinner');
   await says(bob, 'a regrettable dinner');
   await attach(bob, { name: 'regret.jpg', buffer: photo('tagged.jpg') });
   await entry(ann, '@bob').locator('.entry').click();
@@ -48,7 +48,7 @@ test('a visitor is away while her page is closed, and reads plainly that her hos
   const url = phone.url();
   await phone.goto('about:blank');
   await page.locator('header').getByText('Pia is away').waitFor();
-  await write(page, '!p pia hello');
+  await command(page, '!p pia hello');
   await page.getByRole('img', { name: 'Kept for them on your computer' }).waitFor();
   await phone.goto(url);
   await page.getByRole('img', { name: 'Delivered' }).waitFor();

@@ -57,7 +57,7 @@ test('a quote leads to its message, a menu moves nothing, and Arrow Up edits', a
   assert.equal(await page.locator('#line').inputValue(), '🍕');
 });
 
-test('a forwarded text is never a command, and a double click replies', async () => {
+test('a forwarded text does not run, and a double click replies', async () => {
   const [[, bob], [page]] = await lobby('ann', 'bob');
   bob.types('!p ann !e');
   await button(page, 'bob 1 new').click();
@@ -65,6 +65,7 @@ test('a forwarded text is never a command, and a double click replies', async ()
   await button(page, 'Forward').click();
   await button(page.getByRole('dialog'), '# lobby').click();
   await page.keyboard.press('Enter');
+  await button(page, 'Send as text').click();
   await bob.says(/"message".*"text":"!e"/);
   await says(page, '!e');
   await page.locator('.msg').last().dblclick({ position: { x: 5, y: 10 } });

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { chromium } from 'playwright-core';
 import { PSEUDO, gluedOrUntranslated, journey, translator } from './languages.js';
 import { PHONE, host, showCode } from './phone.js';
-import { button, says, sees, world, write } from './steps.js';
+import { button, command, says, sees, world, write } from './steps.js';
 import { BROWSER, LIGHT_BROWSER, World } from './world.js';
 
 const [de, uk] = ['de', 'uk'].map(translator);
@@ -46,7 +46,7 @@ test('a host, her other page, her visitor and her script each read their own lan
   await button(phone, uk('Ask to join')).click();
   await Promise.all([page.getByText('Pia wants to join #lobby').waitFor(), node.says(/"text":"Pia wants to join #lobby/)]);
   await button(german, de('Admit')).click();
-  await write(phone, '!quit');
+  await command(phone, '!quit', uk('Run the command'));
   await phone.getByText(uk('a visitor cannot do this; you can talk in {groups} and with the members')).waitFor();
   node.types('!topic Camp');
   const named = '{user} named the group “{title}”';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { Computer } from './computer.js';
-import { PHONE, host } from './phone.js';
+import { PHONE, proxiedHost } from './phone.js';
 import { isAccessible, says, world, write } from './steps.js';
 
 /** English in brackets, and 40 % longer. Only debug builds have it. */
@@ -164,8 +164,11 @@ async function conversation(the, page, bob) {
   const [chooser] = await Promise.all([page.waitForEvent('filechooser'), page.locator('#attach').click()]);
   await chooser.setFiles([{ name: 'map.zip', mimeType: '', buffer: Buffer.alloc(5000) }, { name: 'tagged.jpg', mimeType: '', buffer: readFileSync(PHOTO) }]);
   await page.locator('#attached li').nth(1).waitFor();
+  await the.sees(page, 'Keep the original, with its GPS position and other hidden details');
   await page.locator('#send').click();
-  await the.presses(page, 'Dismiss');
+  await write(page, '/q');
+  await the.sees(page, 'Run the command');
+  await page.locator('#line').fill('');
   await page.locator('.picture img[src]').click();
   await the.closes(page);
   await page.locator('.own .text', { hasText: 'hello' }).click();
@@ -221,7 +224,7 @@ export async function journey(t, tag) {
   const the = new Journey(tag);
   await firstStart(t, the);
   await settings(the, await the.open((await world.node('cid')).url));
-  const { page: desktop, node } = await host(t, '--join', 'lobby');
+  const { page: desktop, node } = await proxiedHost(t, '--join', 'lobby');
   const url = desktop.url() + new URL(node.url).hash;
   await desktop.close();
   const bob = await bobsComputer(node);

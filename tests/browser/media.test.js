@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { withoutMetadata } from '../../node/web/src/page/photo.js';
-import { attach, attachOriginal, host, suitsFingers, visitor } from './phone.js';
-import { button, changingUpdates, isAccessible, lobby, says, sees, world, write } from './steps.js';
+import { attach, attachOriginal, proxiedHost, suitsFingers, visitor } from './phone.js';
+import { button, changingUpdates, command, isAccessible, lobby, says, sees, world } from './steps.js';
 
 const recording = (name) => ({ name, buffer: readFileSync(new URL(`recordings/${name}`, import.meta.url)) });
 const rowOf = (page, name) => page.locator('#log .msg:not(.sending)', { hasText: name });
@@ -35,15 +35,13 @@ async function playsAndSeeks(player) {
 }
 
 test('videos and sounds play for a member and for a visitor behind a proxy without HTTPS', async (t) => {
-  const { page } = await host(t, '--join', 'lobby');
+  const { page } = await proxiedHost(t, '--join', 'lobby');
   const phone = await visitor(page);
   assert.equal(await phone.evaluate(() => isSecureContext), false);
   await attachOriginal(phone, recording('wide.webm'));
   await attach(phone, recording('tone.mp3'));
   await attach(phone, large('first.mp4'));
-  await button(phone, 'Dismiss').click();
   await attach(page, large('second.mp4', 8_200_000));
-  await button(page, 'Dismiss').click();
   for (const screen of [page, phone]) {
     for (const name of ['wide.webm', 'tone.mp3']) {
       await rowOf(screen, 'second.mp4').waitFor();
@@ -66,7 +64,7 @@ test('videos and sounds play for a member and for a visitor behind a proxy witho
   const player = rowOf(page, 'wide.webm').locator('video[src]');
   assert.ok(await player.evaluate((element) => element.currentTime) > 5);
   await player.evaluate((element) => Object.assign(element, { loop: true }).play());
-  await write(phone, `!react ${await rowOf(page, 'wide.webm').getAttribute('data-key')} +1`);
+  await command(phone, `!react ${await rowOf(page, 'wide.webm').getAttribute('data-key')} +1`);
   await page.locator('.reactions').waitFor();
   assert.equal(await player.evaluate((element) => element.paused), false);
   await rowOf(page, 'first.mp4').locator('.meta').click();
@@ -141,7 +139,7 @@ test('a photo has its shape before it arrives, and the viewer zooms, goes on and
   await button(bob.getByRole('dialog'), 'ann').click();
   await button(bob, 'Remove upright.png').waitFor();
   await bob.locator('#send').click();
-  await write(ann, '!p bob hello');
+  await command(ann, '!p bob hello');
   await says(ann, 'hello');
   await rowOf(ann, 'upright.png').locator('img[src]').waitFor();
 });

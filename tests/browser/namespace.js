@@ -29,3 +29,20 @@ export async function isolate(name, url, define) {
     assert.equal(status, 0, `${stdout}${stderr}`);
   });
 }
+
+/** The address at which phones reach their host. */
+export const WLAN = '192.168.1.20';
+
+/** Starts this process anew in a namespace with a network at that address, unless it is in a namespace already. */
+export function enterNetwork() {
+  if (process.argv.includes('--isolated')) return;
+  if (process.env.IN_NETWORK) {
+    ip('link set lo up', 'link add wlan0 type veth peer name router', `address add ${WLAN}/24 dev wlan0`);
+    // An address that came later would make the browser drop its connections.
+    for (const name of ['wlan0', 'router']) ip(`link set ${name} addrgenmode none`, `link set ${name} up`);
+    return;
+  }
+  const words = [...ISOLATE, process.execPath, ...process.execArgv, ...process.argv.slice(1)];
+  const { status } = spawnSync('unshare', words, { stdio: 'inherit', env: { ...process.env, IN_NETWORK: '1' } });
+  process.exit(status ?? 1);
+}

@@ -42,20 +42,21 @@ test('a line whose answer is lost, and those behind it, arrive once after a relo
   }
 });
 
-test('lines that have waited leave together, up to one that may be a join', async (t) => {
+test('lines that have waited leave together, and a command among them returns to the line', async (t) => {
   const { phone, network } = await linked(t);
   network.cut();
   await isOffline(phone);
   for (const line of ['one', 'two', '!j other', 'three']) await write(phone, line);
   const traffic = [];
   phone.on('websocket', (socket) => {
-    socket.on('framesent', ({ payload }) => traffic.push(...payload.match(/typed\\":\\"(.*?)\\"/)?.slice(1) ?? []));
+    socket.on('framesent', ({ payload }) => traffic.push(...payload.match(/text\\":\\"(.*?)\\"/)?.slice(1) ?? []));
     socket.on('framereceived', ({ payload }) => payload.includes('"understood"') && traffic.push('understood'));
   });
   network.restore();
-  await phone.locator('#title').getByText('other').waitFor();
   await says(phone, 'three');
-  assert.deepEqual(traffic.slice(0, 4), ['one', 'two', '!j other', 'understood']);
+  assert.deepEqual(traffic.slice(0, 5), ['one', 'two', '!j other', 'three', 'understood']);
+  assert.equal(await phone.locator('#line').inputValue(), '!j other');
+  assert.deepEqual(await log(phone), ['one', 'two', 'three']);
 });
 
 test('two tabs share one outbox', async (t) => {
@@ -110,7 +111,7 @@ test('what a visitor writes while the host is down arrives after its start', asy
   assert.deepEqual((await log(phone)).filter((text) => !text.includes('notes.bin')), ['one', 'two']);
 });
 
-test('an upload lets text pass and resumes after a reload, and the phone downloads its own file', async (t) => {
+test('an upload lets text pass on request and resumes after a reload, and the phone downloads its own file', async (t) => {
   const { page, phone } = await linked(t);
   const buffer = randomBytes(900_000);
   const offsets = [];
@@ -124,6 +125,8 @@ test('an upload lets text pass and resumes after a reload, and the phone downloa
   await phone.waitForFunction(() => document.querySelector('.sending progress')?.value > 100_000);
   await phone.waitForFunction(() => Object.keys(localStorage).some((key) => key.startsWith('decury/outbox')));
   await write(phone, 'meanwhile');
+  await phone.getByText('Waiting for größe').waitFor();
+  await button(phone, 'Send now').click();
   await says(page, 'meanwhile');
   offsets.length = 0;
   await phone.reload();

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { attach, button, isAccessible, lobby, log, says, sees, setting, wholeLog, withCut, world, write } from './steps.js';
+import { attach, button, command, isAccessible, lobby, log, says, sees, setting, wholeLog, withCut, world, write } from './steps.js';
 
 test('a private message arrives, is counted, and is confirmed', async () => {
   const [, [ann, bob]] = await lobby('ann', 'bob');
@@ -32,20 +32,20 @@ test('a click on a conversation counts although a message arrives meanwhile', as
 
 test('a command never reaches the group as text', async () => {
   const [, [ann, bob]] = await lobby('ann', 'bob');
-  await write(ann, '!p bob my PIN is 1234\nand 5678');
+  await command(ann, '!p bob my PIN is 1234\nand 5678');
   await ann.getByRole('heading', { name: 'bob' }).waitFor();
   await says(ann, 'my PIN is 1234\nand 5678');
   await button(ann, '# lobby').click();
-  await write(ann, '!help p');
+  await command(ann, '!help p');
   await ann.getByRole('dialog').getByText('send a private message').waitFor();
   await ann.keyboard.press('Escape');
-  await write(ann, '/nonsense');
-  await ann.getByRole('status').getByText('Unknown command /nonsense').waitFor();
-  assert.equal(await ann.locator('#line').inputValue(), '/nonsense', 'what was refused can be corrected');
+  await command(ann, '/j');
+  await ann.getByRole('status').getByText('The command was not run.').waitFor();
+  assert.equal(await ann.locator('#line').inputValue(), '/j', 'what was refused can be corrected');
   await write(ann, '!!wow');
   await write(ann, '/etc/hosts');
   await says(bob, '/etc/hosts');
-  assert.deepEqual(await log(bob), ['!wow', '/etc/hosts']);
+  assert.deepEqual(await log(bob), ['!!wow', '/etc/hosts']);
   // A click on an avatar opens the private conversation.
   await button(bob.getByRole('log'), 'ann').click();
   await says(bob, 'my PIN is 1234\nand 5678');
@@ -128,7 +128,7 @@ test('a reply shows what it answers', async () => {
   await ann.locator('#log q').getByText('ann: Who brings the ropes?').waitFor();
   await says(ann, 'I do.\nTwo of them.');
   assert.equal((await log(ann))[1], 'I do.\nTwo of them.');
-  await write(ann, '!re bob thanks');
+  await command(ann, '!re bob thanks');
   await bob.locator('#log q').getByText('bob: I do.').waitFor();
   await isAccessible(ann);
 });
@@ -316,10 +316,10 @@ test('the keyboard searches, chooses, replies, and switches conversations', asyn
   const line = page.getByRole('textbox');
   bob.types('one\ntwo\n!p ann psst');
   await Promise.all([says(page, 'two'), button(page, 'bob 1 new').waitFor()]);
-  await press('/');
+  await press('Shift+Tab', '/');
   await page.locator('#search:focus').waitFor();
   await press('x', 'Escape');
-  await page.keyboard.type('//etc/hosts');
+  await page.keyboard.type('/etc/hosts');
   assert.equal(await line.inputValue(), '/etc/hosts');
   await press('Shift+Tab', 'ArrowUp', 'ArrowUp');
   await page.locator('.picked').getByText('one', { exact: true }).waitFor();

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { button, isAccessible, lobby, log, says, sees, setting, world, write } from './steps.js';
+import { button, command, isAccessible, lobby, log, says, sees, setting, world, write } from './steps.js';
 
 const choose = (page, text) => page.locator('.msg:not(.sending) .text').getByText(text, { exact: true }).click();
 const dialog = (page) => page.getByRole('dialog');
@@ -57,12 +57,12 @@ test('names, titles, reactions and edits reach everyone, and stay text', async (
   await isAccessible(bob);
   await bob.keyboard.press('Enter');
   assert.equal(await bob.locator('#line').inputValue(), `hi @${name} `);
-  await write(bob, '!keep lobby on');
+  await command(bob, '!keep lobby on');
   await ann.locator('#log > p').getByText('bob also gets these messages while away').waitFor();
-  await write(bob, '!lm');
+  await command(bob, '!lm');
   await dialog(bob).getByText(name).waitFor();
   await bob.keyboard.press('Escape');
-  const [download] = await Promise.all([bob.waitForEvent('download'), write(bob, '!export text all.txt')]);
+  const [download] = await Promise.all([bob.waitForEvent('download'), command(bob, '!export text all.txt')]);
   assert.match(readFileSync(await download.path(), 'utf8'), /at \*?eight/);
 });
 
@@ -76,7 +76,7 @@ test('a mark tells what waits, also after a reload, and a private message can be
   await says(page, 'for all');
   await page.reload();
   await page.getByRole('img', { name: 'bob does not have it yet' }).waitFor();
-  await write(page, '!w @bob');
+  await command(page, '!w @bob');
   await choose(page, 'psst');
   await button(page, 'Reply').click();
   await write(page, 'yes?');
@@ -100,7 +100,7 @@ test('a member is blocked, and removed from a group that is made secret for that
     for (const choice of choices) await button(dialog(page), choice).click();
   };
   await sees(page, 'ann', 'bob', 'eve');
-  await write(page, '!topic Camp');
+  await command(page, '!topic Camp');
   nodes[2].types('spam');
   await says(page, 'spam');
   await about('eve', 'Block', 'Block');

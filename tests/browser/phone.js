@@ -1,28 +1,54 @@
-// A host, and phones that reach it under a foreign name, through a network that a test can take away.
+// A host, and phones that reach it at a network address, through a network that a test can take away. A file that imports this
+// runs in a network namespace of its own.
 
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
+import tls from 'node:tls';
+import { WLAN, enterNetwork } from './namespace.js';
 import { button, isAccessible, sees, world } from './steps.js';
+import { AIR_PORT } from './world.js';
+
+enterNetwork();
 
 /** @typedef {import('playwright-core').Page} Page */
 
 export const PHONE = { viewport: { width: 375, height: 667 }, hasTouch: true, isMobile: true };
 
+/** The phone's side of the air, which reads along in order to tell sockets from other requests. */
+const DIRECT = {
+  createServer(handle) {
+    const pem = execFileSync('openssl', 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=air -keyout - -out -'.split(' '), { stdio: 'pipe' });
+    return tls.createServer({ key: pem, cert: pem }, handle);
+  },
+  connect: (port) => tls.connect(port, WLAN, { rejectUnauthorized: false }),
+  options: [],
+};
+/** A proxy without HTTPS, under a foreign name. */
+const PROXIED = { createServer, connect: (port) => connect(port, '127.0.0.1'), options: ['--web-url', `http://elsewhere.test:${AIR_PORT}/`] };
+
+/** Starts ann with her page. Her phones and visitors come to her own address. */
+export const host = (t, ...options) => startHost(t, DIRECT, options);
+
+/** Does the same behind a proxy. */
+export const proxiedHost = (t, ...options) => startHost(t, PROXIED, options);
+
 /**
- * Starts ann with her page. `network.lose()` silences all connections without closing them, as a lost radio link does.
- * `deafen()` does so only towards the phone, and `cut()` closes them. No new one gets through until `restore()`.
+ * `network.lose()` silences all connections without closing them, as a lost radio link does. `deafen()` does so only towards the
+ * phone, and `cut()` closes them. No new one gets through until `restore()`.
  * @param {import('node:test').TestContext} t
+ * @param {typeof DIRECT} way
  * @param {string[]} options
  */
-export async function host(t, ...options) {
+async function startHost(t, way, options) {
   let [target, isLost] = [0, false];
   const sockets = new Set();
   const keptAlive = new Set();
-  const proxy = createServer((outer) => {
+  const air = way.createServer((outer) => {
     sockets.add(outer.on('error', () => {}));
     if (isLost) return outer.destroy();
-    const inner = connect(target, '127.0.0.1');
+    const inner = way.connect(target);
     sockets.add(inner);
     outer.once('data', (request) => {
       if (!request.includes('/socket')) keptAlive.add(outer);
@@ -30,17 +56,17 @@ export async function host(t, ...options) {
     for (const [from, to] of [[outer, inner], [inner, outer]]) from.on('error', () => to.destroy()).pipe(to);
   });
   t.after(() => {
-    proxy.close();
+    air.close();
     sockets.forEach((socket) => socket.destroy());
   });
-  await new Promise((resolve) => proxy.listen(0, '127.0.0.1', resolve));
+  await new Promise((resolve) => air.listen(AIR_PORT, '127.0.0.1', resolve));
   const start = async (...more) => {
-    const node = await world.node('ann', '--web-url', `http://elsewhere.test:${proxy.address().port}/`, ...more);
-    target = Number((await node.says(/on to \S+:(\d+)/))[1]);
+    const node = await world.node('ann', ...way.options, ...more);
+    target = Number(way === DIRECT ? new URL(node.url).port : (await node.says(/on to \S+:(\d+)/))[1]);
     return node;
   };
   const node = await start(...options);
-  const page = await world.page({ url: node.url.replace(/\/\/[^/]+/, `//127.0.0.1:${target}`) });
+  const page = await world.page({ url: node.url.replace(/^\w+:\/\/[^/]+/, `http://127.0.0.1:${target}`) });
   const network = {
     lose() {
       isLost = true;
@@ -101,13 +127,22 @@ export async function visitor(page) {
 }
 
 /**
+ * Puts files into the draft.
+ * @param {Page} page
+ * @param {{ name: string, buffer: Buffer }[]} files
+ */
+export async function chooseFiles(page, ...files) {
+  const [chooser] = await Promise.all([page.waitForEvent('filechooser'), page.locator('#attach').click()]);
+  await chooser.setFiles(files.map((file) => ({ ...file, mimeType: 'application/octet-stream' })));
+}
+
+/**
  * Sends files as a user does.
  * @param {Page} page
  * @param {{ name: string, buffer: Buffer }[]} files
  */
 export async function attach(page, ...files) {
-  const [chooser] = await Promise.all([page.waitForEvent('filechooser'), page.locator('#attach').click()]);
-  await chooser.setFiles(files.map((file) => ({ ...file, mimeType: 'application/octet-stream' })));
+  await chooseFiles(page, ...files);
   await button(page, `Remove ${files.at(-1).name}`).waitFor();
   await page.locator('#send').click();
 }
@@ -118,8 +153,7 @@ export async function attach(page, ...files) {
  * @param {{ name: string, buffer: Buffer }} file
  */
 export async function attachOriginal(page, file) {
-  const [chooser] = await Promise.all([page.waitForEvent('filechooser'), page.locator('#attach').click()]);
-  await chooser.setFiles({ ...file, mimeType: 'application/octet-stream' });
+  await chooseFiles(page, file);
   await button(page, 'Attach the original').click();
   await button(page, `Remove ${file.name}`).waitFor();
   await page.locator('#send').click();

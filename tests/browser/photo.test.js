@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { attach, host, suitsFingers, visitor } from './phone.js';
+import { attach, chooseFiles, host, suitsFingers, visitor } from './phone.js';
 import { hasPosition, photo } from './samples.js';
-import { button, lobby, sees, world, write } from './steps.js';
+import { button, command, lobby, sees, world } from './steps.js';
 import { leavesOnly, traces } from './traces.js';
 import { HERE, recording, withOldIndex } from './videos.js';
 
@@ -22,17 +22,23 @@ const pixels = (page, bytes) => page.evaluate(async (base64) => {
   return [image.width, ...canvas.getImageData(0, 0, image.width, image.height).data];
 }, bytes.toString('base64'));
 
+async function attachOriginal(page, name, buffer) {
+  await chooseFiles(page, { name, buffer });
+  await page.getByLabel('Keep the original').check();
+  await button(page, 'Send').click();
+  await page.getByLabel('Keep the original').waitFor({ state: 'hidden' });
+}
+
 test('a photo loses its metadata and looks the same, unless the sender chooses the original', async () => {
   const [[node], [page]] = await lobby('ann');
   const names = ['tagged.jpg', 'tagged.png', 'packed.png', 'tagged.webp', 'tagged.avif', 'signed.avif', 'signed.gif', 'signed.jpg'];
   for (const [index, name] of names.entries()) {
     await attach(page, { name, buffer: photo(name) });
-    await page.getByRole('status').getByText(`${name} was sent without its GPS position, if any, and other hidden details.`).waitFor();
     const sent = await offered(node, index + 1);
     assert.deepEqual([hasPosition(photo(name)), hasPosition(sent)], [true, false], name);
     assert.deepEqual(await pixels(page, sent), await pixels(page, photo(name)), name);
   }
-  await button(page, 'Send the original').click();
+  await attachOriginal(page, 'signed.jpg', photo('signed.jpg'));
   assert.deepEqual(await offered(node, names.length + 1), photo('signed.jpg'));
 });
 
@@ -44,6 +50,14 @@ const played = (page, bytes) => page.evaluate(async (base64) => {
   video.pause();
   video.currentTime = 1.3;
   await new Promise((resolve) => video.addEventListener('seeked', resolve));
+  // The picture follows the event.
+  const shownUs = () => {
+    const frame = new VideoFrame(video);
+    const { timestamp } = frame;
+    frame.close();
+    return timestamp;
+  };
+  while (shownUs() < 0.9e6) await new Promise(requestAnimationFrame);
   const canvas = new OffscreenCanvas(video.videoWidth, video.videoHeight).getContext('2d');
   canvas.drawImage(video, 0, 0);
   return [video.videoWidth, video.videoHeight, video.duration, video.webkitAudioDecodedByteCount > 0, canvas.getImageData(0, 0, 90, 90).data.join()];
@@ -54,25 +68,26 @@ test('a video loses its position, and keeps its frames, sound and rotation', asy
   const videos = [['subtitled.mov', recording('subtitled.mov')], ['subtitled.mp4', recording('subtitled.mp4')], ['iphone.mov', withOldIndex()]];
   for (const [index, [name, buffer]] of videos.entries()) {
     await attach(page, { name, buffer });
-    await page.getByRole('status').getByText(`${name} was sent without its GPS position`).waitFor();
     const sent = await offered(node, index + 1);
     assert.deepEqual([buffer.includes(HERE), sent.includes(HERE)], [true, false], name);
     const cleaned = await played(page, sent);
     assert.deepEqual([cleaned[0], cleaned[1], cleaned[3]], [160, 90, true], name);
     assert.deepEqual(cleaned, await played(page, buffer), name);
   }
-  await button(page, 'Send the original').click();
+  await attachOriginal(page, 'iphone.mov', withOldIndex());
   assert.deepEqual(await offered(node, videos.length + 1), withOldIndex());
 });
 
-test('a screenshot is sent without a notice, and a photo that cannot be checked only if the sender chooses so', async () => {
+test('a screenshot has no original to keep, and a photo that cannot be checked only if the sender chooses so', async () => {
   const [[node], [page]] = await lobby('ann');
   const screenshot = await page.screenshot();
-  await attach(page, { name: 'screenshot.png', buffer: screenshot });
+  await chooseFiles(page, { name: 'screenshot.png', buffer: screenshot });
+  await page.locator('#attached img').waitFor();
+  assert.ok(await page.getByLabel('Keep the original').isHidden());
+  await button(page, 'Send').click();
   assert.deepEqual(await offered(node, 1), screenshot);
   await page.locator('#log > :not(.sending) .file img').waitFor();
-  const [chooser] = await Promise.all([page.waitForEvent('filechooser'), page.locator('#attach').click()]);
-  await chooser.setFiles({ name: 'tagged.tif', mimeType: 'image/tiff', buffer: photo('tagged.tif') });
+  await chooseFiles(page, { name: 'tagged.tif', buffer: photo('tagged.tif') });
   await page.getByRole('status').getByText('tagged.tif was not attached: the browser cannot check it for a GPS position.').waitFor();
   node.types('!j boat');
   await button(page, '# boat').click();
@@ -80,7 +95,6 @@ test('a screenshot is sent without a notice, and a photo that cannot be checked 
   await page.getByRole('textbox', { name: 'Message #lobby' }).waitFor();
   await button(page, 'Send').click();
   assert.deepEqual(await offered(node, 2), photo('tagged.tif'));
-  assert.equal(await page.getByText('was sent without').count(), 0);
 });
 
 test('nothing stays of a withdrawn photo but the copy that someone has saved', async (t) => {
@@ -90,14 +104,14 @@ test('nothing stays of a withdrawn photo but the copy that someone has saved', a
   const bob = await world.node('bob', '--join', 'lobby');
   await sees(phone, 'ann', 'bob', 'Pia');
   await attach(phone, { name: 'regret.jpg', buffer: photo('tagged.jpg') });
-  await button(phone, 'Send the original').waitFor();
+  await phone.locator('.file img[src]').waitFor();
   await suitsFingers(phone);
   for (const screen of [page, phone]) await screen.waitForFunction(() => document.querySelector('.file img')?.naturalWidth > 0);
   await bob.says(/"state":"offered"/);
   bob.types('!accept');
   await bob.says(/"state":"complete"/);
   assert.equal(traces(world.path('ann'), photo('tagged.jpg').subarray(-32)).length, 2);
-  await write(phone, '!unsend last');
+  await command(phone, '!unsend last');
   await Promise.all([bob.says(/"event":"unsent"/), page.getByText('This message was deleted.').waitFor()]);
   await leavesOnly(world.path(''), 'regret', [world.path('regret.jpg')]);
 });
@@ -108,7 +122,7 @@ test('a photo that its sender deletes leaves the viewer, the results of a search
   await page.locator('#search').fill('regret');
   await page.locator('.picture img[src]').click();
   await page.locator('#viewer[open]').waitFor();
-  await write(bob, '!unsend last');
+  await command(bob, '!unsend last');
   await page.locator('#viewer[open]').waitFor({ state: 'hidden' });
   await page.getByText('No messages found').waitFor();
   assert.doesNotMatch(await page.locator('body').innerHTML(), /regret\.jpg|blob:/);
@@ -117,7 +131,7 @@ test('a photo that its sender deletes leaves the viewer, the results of a search
   await page.locator('.picture img[src]').click();
   await page.locator('#forward-photo').click();
   await page.getByText('Forward to').waitFor();
-  await write(bob, '!unsend last');
+  await command(bob, '!unsend last');
   await page.getByText('Forward to').waitFor({ state: 'hidden' });
   await ann.says(/"event":"unsent"/);
 });

@@ -28,7 +28,7 @@ async function behind(server) {
   execFileSync('openssl', certify.split(' '), { cwd: world.path(''), stdio: 'ignore' });
   const own = server.replace('listen 443', `listen 127.0.0.1:${port}`).replace('127.0.0.1:8000', target).replaceAll('/etc/ssl/example.org', world.path(''));
   const places = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path temp;`).join(' ');
-  writeFileSync(world.path('nginx.conf'), `daemon off; master_process off; pid nginx.pid; error_log stderr notice; events {} http { access_log off; ${places} ${own} }`);
+  writeFileSync(world.path('nginx.conf'), `daemon off; user root; master_process off; pid nginx.pid; error_log stderr notice; events {} http { access_log off; ${places} ${own} }`);
   await once(placeholder.close(), 'close');
   await world.program(NGINX, '-e', 'stderr', '-p', world.path(''), '-c', 'nginx.conf').says(/\[notice\].* nginx\//);
   return world.page(node, { ignoreHTTPSErrors: true });

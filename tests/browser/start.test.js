@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:net';
 import { test } from 'node:test';
-import { button, isAccessible, says, sees, world, write } from './steps.js';
+import { button, command, isAccessible, says, sees, world, write } from './steps.js';
 
 /** These tests need the trackers' default port, and must not sign in at a real tracker there. */
 const skip = await new Promise((resolve) => {
@@ -36,7 +36,7 @@ test('--web alone leads to a group with a friend on another computer, also after
   await create(ann, 'boat');
   await write(ann, 'hello');
   await says(ann, 'hello');
-  await write(ann, '!invite');
+  await command(ann, '!invite');
   const invitation = await ann.locator('#invitation', { hasText: 'decury:' }).textContent();
   // On another computer, bob has a tracker of his own.
   const [, bob] = await start('bob', '--host=127.0.0.1:0');
@@ -50,7 +50,7 @@ test('--web alone leads to a group with a friend on another computer, also after
   await node.kill();
   const [, again] = await start('ann');
   await sees(again, 'ann', 'bob');
-  await write(bob, '!p ann psst');
+  await command(bob, '!p ann psst');
   await button(again, 'bob 1 new').waitFor();
 });
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { test } from 'node:test';
-import { button, changingUpdates, isAccessible, lobby, log, says, sees, world, write } from './steps.js';
+import { button, changingUpdates, command, isAccessible, lobby, log, says, sees, world, write } from './steps.js';
 
 test('all that came while no page was open is unread, until a tab shows it', async () => {
   const [ann, bob] = await Promise.all(['ann', 'bob'].map((name) => world.node(name, '--join', 'lobby')));
@@ -38,7 +38,7 @@ test('a changed key and a silent inviter are shown for as long as they last', as
   bob.types('!q');
   await sees(page, 'ann');
   await bob.kill();
-  await write(page, `!j ${invitation}`);
+  await command(page, `!j ${invitation}`);
   await page.getByRole('heading', { name: 'Your invitation is pending' }).waitFor();
   await world.node('bob', '--join', 'lobby');
   await ann.says(/"view".*"bob~/);
@@ -82,7 +82,7 @@ test('a wrong yes is taken back by mouse, and a mention from the list reaches on
   const [, other] = await ann.says(/"joined":\["(bob~\w+)"\]/);
   ann.types(`!trust ${other} --as bob`);
   await first.getByRole('status').getByText('has accepted another key as yours').waitFor();
-  await write(page, '!verify bob');
+  await command(page, '!verify bob');
   await button(page.getByRole('dialog'), 'Someone else').click();
   await first.getByRole('status').getByText('has accepted another key as yours').waitFor({ state: 'hidden' });
   await page.locator('header').getByText(/^ann, bob, bob \(2\) ·/).waitFor();

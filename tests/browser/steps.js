@@ -103,3 +103,9 @@ export async function withCut(page, isCut, connect) {
   await page.route('**/icon.svg', (route) => (isCut() ? route.abort() : route.continue()));
   await page.routeWebSocket('**/socket*', (socket) => (isCut() ? socket.close() : connect(socket)));
 }
+
+/** Types a command, and confirms it. */
+export async function command(page, text, confirmation = 'Run the command') {
+  await write(page, text);
+  await button(page.locator('#asked'), confirmation).click();
+}

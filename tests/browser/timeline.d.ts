@@ -111,7 +111,11 @@ title: string | null,
 /**
  * The present conversation with this person, if this one is from before a new key was accepted.
  */
-continues_in: Chat | null, };
+continues_in: Chat | null,
+/**
+ * The invitations that the user has neither read nor accepted, each with its message.
+ */
+invitations: Array<[Key, GroupInvitation]>, };
 export type Unread = {
 /**
  * Their number, up to [`UNREAD_MAX`].
@@ -210,6 +214,10 @@ is_verified: boolean,
  * Why a private message to the user waits, if being out of reach is not the reason.
  */
 why_waiting: string | null,
+/**
+ * Whether this is a visitor who is in none of the user's groups any more, and so gets no messages.
+ */
+is_former_visitor: boolean,
 /**
  * A choice for each known person whose new key this user may be.
  */

@@ -7,7 +7,7 @@ import { button, says, world, write } from './steps.js';
 
 const de = translator('de');
 const SEED = Number(process.env.SEED ?? 1);
-const BEGINNINGS = ['>> bob:', '>>bob', '!wichtig', '!!!', '/usr/bin', '//x', '"Kegeln', '-', '--secret', '???', '#lobby', '@bob', '🎿', 'Kegeln', 'שלום', 'C:\\Users'];
+const BEGINNINGS = ['>> bob:', '>>bob', '!wichtig', '!!!', '!?', '!!Achtung!!', '/usr/bin', '//x', '"Kegeln', '-', '--secret', '???', '#lobby', '@bob', '🎿', 'Kegeln', 'שלום', 'C:\\Users'];
 const PARTS = ['"', '„so“', '\'', '🏖️', '>>', '!p', 'total', '--secret', '~/a b.txt', '\\', 'Мар’яна', '你好', 'مرحبا', '-', '#x', '{"a":1}', '<b>'];
 
 /** Returns a text for each beginning, with other parts behind it. */
@@ -36,13 +36,15 @@ async function camp() {
 
 test('a line and an edit arrive as typed, in the open conversation', async () => {
   const { bob, page } = await camp();
+  const confirmIfHeld = async (text) => {
+    if (!/^(>> ?bob(:| |$)|!p )/.test(text)) return;
+    await page.getByRole('alert').getByText(de('This looks like a command, and was not sent.')).waitFor();
+    assert.equal(await page.locator('#line').inputValue(), text);
+    await button(page, de('Send as text')).click();
+  };
   for (const text of awkwardTexts()) {
     await write(page, text);
-    if (text.startsWith('!wichtig')) {
-      await page.getByRole('status').getByText(de('This looks like a command, and was not sent.')).waitFor();
-      assert.equal(await page.locator('#line').inputValue(), text);
-      await button(page.getByRole('status'), de('Send to {conversation} as text')).click();
-    }
+    await confirmIfHeld(text);
     await bob.says(event({ event: 'message', group: 'lobby', text }));
   }
   await write(page, 'draft');
@@ -51,6 +53,7 @@ test('a line and an edit arrive as typed, in the open conversation', async () =>
     await page.locator('#line').press('ArrowUp');
     await page.locator('#context').waitFor();
     await write(page, text);
+    await confirmIfHeld(text);
     await bob.says(event({ event: 'edited', text }));
     await page.locator('#log .change').waitFor({ state: 'detached' });
   }

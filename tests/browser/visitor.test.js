@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { PHONE, attach, host, knock, showCode, suitsFingers, visitor } from './phone.js';
-import { button, isAccessible, log, says, sees, setting, world, write } from './steps.js';
+import { button, command, isAccessible, log, says, sees, setting, world, write } from './steps.js';
 
 const DOT = Buffer.from('R0lGODlhAQABAIAAAP8AAP///yH5BAAAAAAALAAAAAABAAEAAAICRAEAOw==', 'base64');
 const heading = (page, name) => page.getByRole('heading', { name }).waitFor();
@@ -17,7 +17,7 @@ test('a phone scans, names itself and writes; it exchanges files, and misses not
   await page.getByText('This computer can read all that its visitors write').waitFor();
   await phone.getByText('ann can read all your messages here').waitFor();
   assert.ok(await phone.getByText('computer of ann, which can read').isHidden());
-  assert.deepEqual([await phone.evaluate('isSecureContext'), await phone.getByRole('textbox').count()], [false, 1]);
+  assert.deepEqual([await phone.evaluate('isSecureContext'), await phone.getByRole('textbox').count()], [true, 1]);
   await suitsFingers(phone);
   await phone.keyboard.type('Pia');
   await phone.keyboard.press('Enter');
@@ -182,7 +182,7 @@ test('one phone keeps its name in two groups, and leaves one of them', async (t)
     await sees(phone, 'ann', 'Pia');
   };
   await board();
-  await write(phone, '!e');
+  await command(phone, '!e');
   await heading(phone, 'Your visit to #boat has ended');
   await button(phone, /Show all conversations/).tap();
   await button(phone, '# lobby').tap();

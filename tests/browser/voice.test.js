@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PHONE, host, suitsFingers, visitor } from './phone.js';
+import { PHONE, proxiedHost, suitsFingers, visitor } from './phone.js';
 import { button, isAccessible, lobby, says, sees, withCut, world, write } from './steps.js';
 
 const record = (page) => button(page, 'Record a voice message');
@@ -92,7 +92,7 @@ test('a lost connection does not lose a recording', async () => {
 });
 
 test('a refused microphone gets one line, and plain HTTP has no button', async (t) => {
-  const { page } = await host(t, '--join', 'lobby');
+  const { page } = await proxiedHost(t, '--join', 'lobby');
   const phone = await visitor(page);
   await write(phone, 'hello');
   await says(page, 'hello');
@@ -136,7 +136,7 @@ test('a recorder that fails at its start makes way for the next format, and the 
   assert.equal(await isMicrophoneOn(page), false);
 });
 
-test('a double click sends nothing, and a recording without a duration gets one', async () => {
+test('a double click sends nothing, and a recording without a duration shows that of its offer', async () => {
   const [, [page, bobs]] = await lobby('ann', 'bob');
   await page.evaluate(() => {
     const at = performance.now();
@@ -170,8 +170,9 @@ test('a double click sends nothing, and a recording without a duration gets one'
   await speak(bobs);
   await button(bobs, 'Send').click();
   await voiceRows(page).locator('audio[src]').waitFor();
-  await page.waitForFunction(() => {
-    const { duration, currentTime } = document.querySelector('#log audio');
-    return duration > 0.5 && duration < Infinity && currentTime === 0;
+  await voiceRows(page).getByText(/0:0\d/).waitFor();
+  await page.locator('#log audio').evaluate(async (player) => {
+    await player.play();
+    await new Promise((resolve) => player.addEventListener('ended', resolve));
   });
 });

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { chromium } from 'playwright-core';
+import { WLAN } from './namespace.js';
 
 const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
 /** `PROFILE=release` uses the optimised programs. */
@@ -17,8 +18,11 @@ export const FIREFOX = ['/usr/bin/firefox-esr', '/usr/bin/firefox'].find(existsS
 export const LIGHT_BROWSER = ['/usr/bin/chromium-headless-shell'].find(existsSync);
 /** With `LIVE=1`, the browser gets the page's scripts and styles from here, so that a change needs no new build. */
 const FILES = process.env.LIVE && join(PROJECT, 'node/web/src/page');
-/** A lower `PATIENCE_MS` lets a test fail sooner. */
-const PATIENCE_MS = Number(process.env.PATIENCE_MS ?? 30_000);
+/** The time after which a wait counts as hung. Other tests may take most of the processor. A lower `PATIENCE_MS` lets one fail sooner. */
+const PATIENCE_MS = Number(process.env.PATIENCE_MS ?? 120_000);
+
+/** In the namespace of `phone.js`, the browser's connections to the host pass through this port. */
+export const AIR_PORT = 7000;
 
 /** Starts the browser that all tests share. `wrap` may return another program that runs it. */
 export function startBrowser(wrap = (path) => path) {
@@ -26,7 +30,8 @@ export function startBrowser(wrap = (path) => path) {
   // The tests may run as root, where Chromium has no sandbox of its own.
   // The name `elsewhere.test` makes this computer look like another one.
   // A service worker needs a trusted certificate, and those of the tests are self-signed.
-  const args = ['--no-sandbox', '--host-resolver-rules=MAP elsewhere.test 127.0.0.1', '--ignore-certificate-errors',
+  const air = process.env.IN_NETWORK ? `, MAP ${WLAN} 127.0.0.1:${AIR_PORT}` : '';
+  const args = ['--no-sandbox', `--host-resolver-rules=MAP elsewhere.test 127.0.0.1${air}`, '--ignore-certificate-errors',
     '--use-fake-device-for-media-stream', '--use-fake-ui-for-media-stream'];
   return chromium.launch({ executablePath: wrap(BROWSER), args });
 }
@@ -120,6 +125,11 @@ class Running {
         this.#waiting.forEach((check) => check(line));
       });
     }
+  }
+
+  /** All that it has printed so far. */
+  get lines() {
+    return this.#lines;
   }
 
   get pid() {

@@ -31,8 +31,8 @@ pub use base::host_name::{BadHost, HostName, TRACKER_PORT};
 pub use base::obstacle::Obstacle;
 pub use base::program::Program;
 pub use base::sanitise::{is_invisible, sanitise, without_styles};
-pub use base::short_text::looks;
 pub use base::short_text::{BadGroupTitle, BadShortText, DisplayName, Emoji, Title};
+pub use base::short_text::{is_alike, looks};
 pub use groups::invitation::{
     BadInvitation, DeviceCode, INVITATION_MAX, Invitation, PairingSecret, VERSION as INVITATION_VERSION,
 };

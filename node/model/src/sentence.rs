@@ -180,6 +180,9 @@ impl Sentence {
     // Translators: this stands between the names in a list.
     /// Joins names.
     pub const COMMA: &str = translatable(", ");
+    // Translators: this stands between names of which one is meant.
+    /// Joins alternatives.
+    pub const OR: &str = translatable(" or ");
     // Translators: this stands between two clauses of a sentence.
     /// Joins clauses.
     pub const SEMICOLON: &str = translatable("; ");

@@ -61,6 +61,8 @@ pub(super) struct PageUploads {
     files: BTreeMap<String, PathBuf>,
     /// Those that have not been used since the last sweep.
     idle: BTreeSet<String>,
+    /// Those that are exports.
+    exports: BTreeSet<String>,
     /// The number of uploads so far. Each has a directory of its own, so that none replaces another.
     count: u64,
 }
@@ -88,7 +90,13 @@ pub(super) enum PageFileTask {
 
 impl PageUploads {
     pub(super) fn new(directory: PathBuf) -> PageUploads {
-        PageUploads { directory, files: BTreeMap::new(), idle: BTreeSet::new(), count: 0 }
+        PageUploads {
+            directory,
+            files: BTreeMap::new(),
+            idle: BTreeSet::new(),
+            exports: BTreeSet::new(),
+            count: 0,
+        }
     }
 
     /// Returns what a page's message asks of the disk.
@@ -149,8 +157,19 @@ impl PageUploads {
         let path = self
             .place(&name, &name)
             .ok_or_else(|| io::Error::other(translatable("too many exports wait; try again in an hour")))?;
+        self.exports.retain(|key| self.files.contains_key(key));
+        self.exports.insert(file_name(&name));
         delete(&path);
         path.parent().map_or(Ok(()), private_file::create_dir_all).map(|()| path)
+    }
+
+    /// Deletes the exports that no page has fetched. A backup has the user's key, and must not wait for the next start.
+    pub(super) fn delete_exports(&mut self) {
+        for key in std::mem::take(&mut self.exports) {
+            if let Some(path) = self.files.remove(&key) {
+                delete(&path);
+            }
+        }
     }
 
     /// Gives up all files, and returns their paths.

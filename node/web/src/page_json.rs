@@ -16,7 +16,7 @@ use decury_model::session::mentions::Me;
 use decury_model::timeline::Update;
 use decury_model::{
     Arrival, Change, Chat, DeviceNotice, Language, Lifetime, Notice, NoticeChoice, PeopleNotice, Sentence,
-    SessionEvent, Text, UpkeepNotice, sentence,
+    SessionEvent, Text, UpkeepNotice, file_name, sentence,
 };
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -83,6 +83,7 @@ pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent, language
                 ("typed_text".to_owned(), shown(text.clone())),
             ])
         }
+        SessionEvent::Invite { group, .. } => PageFields::from_iter([("group".to_owned(), json!(group))]),
         SessionEvent::Help { topic: None, .. } => {
             PageFields::from_iter([("commands".to_owned(), json!(command_table::listed()))])
         }
@@ -107,17 +108,43 @@ pub(super) fn over(at: u64, number: u64) -> Vec<u8> {
     line_of(&json!({ "event": "over", "at": at, "standing": number }))
 }
 
-/// Returns the line that says what a typed line means. The node's answer follows it.
-pub(super) fn understood(at: u64, re: u64, meaning: &LineMeaning) -> Vec<u8> {
-    let line = line_of(&json!({ "event": "understood", "at": at, "re": re, "as": <&str>::from(meaning) }));
-    let LineMeaning::Text(text) = meaning else { return line };
-    with_fields(line, [("text".to_owned(), json!(text))].into_iter().chain(parts(text)).collect())
+/// What a page learns of a line's meaning, without its text.
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Understood {
+    #[serde(rename = "as")]
+    kind: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    export: Option<String>,
 }
 
-/// The same for a line with an id. `first` is the attempt that was executed.
-pub(super) fn understood_once(at: u64, re: u64, meaning: &str, first: LineNumber, mark: u64) -> Vec<u8> {
-    let key = Key::Typed(first.join());
-    line_of(&json!({ "event": "understood", "at": at, "re": re, "as": meaning, "key": key, "mark": mark }))
+impl Understood {
+    pub(super) fn of(meaning: &LineMeaning) -> Understood {
+        let (kind, export) = match meaning {
+            LineMeaning::Text(_) => ("text", None),
+            LineMeaning::Change => ("change", None),
+            LineMeaning::Export(name) => ("command", Some(file_name(&name.to_string_lossy()))),
+            LineMeaning::Command => ("command", None),
+        };
+        Understood { kind, export }
+    }
+
+    fn line(&self, at: u64, re: u64) -> Vec<u8> {
+        let fields = json!(self).as_object().cloned().unwrap_or_default();
+        with_fields(line_of(&json!({ "event": "understood", "at": at, "re": re })), fields)
+    }
+
+    /// Returns the event for a line with an id. `first` is the attempt that was executed.
+    pub(super) fn once(&self, at: u64, re: u64, first: LineNumber, mark: u64) -> Vec<u8> {
+        let fields = [("key".to_owned(), json!(Key::Typed(first.join()))), ("mark".to_owned(), json!(mark))];
+        with_fields(self.line(at, re), fields.into_iter().collect())
+    }
+}
+
+/// Returns the line that says what a typed line means. The node's answer follows it.
+pub(super) fn understood(at: u64, re: u64, meaning: &LineMeaning) -> Vec<u8> {
+    let line = Understood::of(meaning).line(at, re);
+    let LineMeaning::Text(text) = meaning else { return line };
+    with_fields(line, [("text".to_owned(), json!(text))].into_iter().chain(parts(text)).collect())
 }
 
 /// Returns the answer to a repeated line that the ledger may have forgotten.

@@ -18,6 +18,7 @@ use std::io;
 use std::path::PathBuf;
 
 use decury_model::input::forms::Form;
+use decury_model::input::guard;
 use decury_model::input::line_reader::InputText;
 use decury_model::input::typed::{Typed, text_for};
 use decury_model::messages::preview::Preview;
@@ -28,7 +29,6 @@ use decury_model::{
 };
 use decury_model::{Sentence, fold, input, sentence, translatable};
 use serde::Deserialize;
-use strum::IntoStaticStr;
 
 use super::page_files::PageUploads;
 
@@ -43,15 +43,26 @@ pub(super) struct PagePlaces<'a> {
 }
 
 /// The meaning of a typed line, which the page learns ahead of the node's answer.
-#[derive(Debug, PartialEq, Eq, IntoStaticStr)]
-#[strum(serialize_all = "snake_case")]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum LineMeaning {
     /// A message with this text for the open conversation.
     Text(String),
     /// A join or a switch, be it refused. The next lines are not meant for the open conversation.
     Change,
-    /// Any other command, or a refusal.
+    /// An export, which the page can read under this name.
+    Export(PathBuf),
+    /// Any other command, or a refusal. For a guarded text, it says that the text can run.
     Command,
+}
+
+impl LineMeaning {
+    fn of(command: &Command) -> LineMeaning {
+        match command {
+            Command::Export { path, .. } => LineMeaning::Export(path.clone()),
+            _ if command.changes_group() => LineMeaning::Change,
+            _ => LineMeaning::Command,
+        }
+    }
 }
 
 /// A message in JSON that is no form. It has one of `typed`, `offer`, `fetch`, `find`, `read` and `upkeep`.
@@ -63,6 +74,9 @@ struct PageInput {
     /// The words that go with it.
     #[serde(default)]
     caption: String,
+    /// Whether they pass the guard first.
+    #[serde(default)]
+    guarded: bool,
     shape: Option<Shape>,
     #[serde(default)]
     preview: String,
@@ -159,10 +173,23 @@ pub(super) fn read(
     Some((for_page(command, places), meaning))
 }
 
+fn of_form(form: Form, names: &Names) -> (Command, Option<LineMeaning>) {
+    let command = form.clone().command(names);
+    let meaning = match form {
+        Form::Text { text, chat, .. } if command.refusal().is_some() => {
+            guard::as_command(&text, chat, names).map(|_| LineMeaning::Command)
+        }
+        Form::Text { text, .. } => Some(LineMeaning::Text(text)),
+        Form::Run { .. } => Some(LineMeaning::of(&command)),
+        _ => None,
+    };
+    (command, meaning)
+}
+
 fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>), &'static str> {
     const USAGE: &str = "expected a command, or an object with \"typed\" or \"offer\", and \"in\"";
     if let Ok(form) = serde_json::from_str::<Form>(message) {
-        return Ok((form.command(), None));
+        return Ok(of_form(form, names));
     }
     let input: PageInput = serde_json::from_str(message).map_err(|_| USAGE)?;
     let chat = input.chat.map(Chat::try_from).transpose().map_err(|_| "\"in\" must be #GROUP or @USER")?;
@@ -195,6 +222,11 @@ fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>
             return Ok((Command::OpenFile { number: input.fetch }, None));
         }
         (None, Some(path), Some(chat)) => {
+            if input.guarded
+                && let Err((code, text)) = guard::check(&input.caption, names)
+            {
+                return Ok((refuse(code, text), None));
+            }
             let lines: Vec<_> = input.caption.lines().map(sanitise).collect();
             let (shape, preview) = (input.shape, Preview::parse(&input.preview));
             let note = FileNote { reply_to, caption: lines.join("\n"), shape, preview };
@@ -223,8 +255,7 @@ fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>
         Some(text) => LineMeaning::Text(String::from_utf8_lossy(text).into_owned()),
         // An invitation without a command gets a question, and may be meant for this conversation.
         None if is_invitation && !typed.contains(['!', '/']) => LineMeaning::Command,
-        None if command.changes_group() => LineMeaning::Change,
-        None => LineMeaning::Command,
+        None => LineMeaning::of(&command),
     };
     Ok((command, Some(meaning)))
 }

@@ -14,7 +14,7 @@ use decury::base::limits::MEMBERS_MAX;
 use decury::base::time::Instant;
 use decury::identity::SecretRng;
 use decury_model::{Argument, BadShortText, Language, Sentence, english, sentence};
-use decury_model::{DisplayName, ErrorCode, fold, looks};
+use decury_model::{DisplayName, ErrorCode, fold, is_alike};
 use serde::{Deserialize, Serialize};
 
 use super::access::is_same;
@@ -27,7 +27,7 @@ const WAITING_MAX: usize = 12;
 const KNOCKS_MAX: usize = 30;
 /// Time after which a knock or a personal code is forgotten.
 pub(super) const ANSWER_WITHIN: Duration = Duration::from_secs(600);
-/// How long a former visitor's page may ask, in microseconds. It would take a port that is closed for a computer that is off.
+/// How long the page of an ended link or visit may ask, in microseconds. It would take a port that is closed for a computer that is off.
 const TOLD_WITHIN: u64 = 7 * 24 * 3_600 * 1_000_000;
 
 pub(super) type Refusal = (ErrorCode, Sentence);
@@ -45,7 +45,7 @@ pub(crate) struct Register {
     /// From those releases: the codes, of doors and of the link, that were shown only with HTTPS.
     #[serde(skip_serializing)]
     encrypted: BTreeSet<String>,
-    /// The secrets of former visitors whose pages were not connected when the visits ended, each with that time. They open nothing.
+    /// The last secret of a link or a visit that has ended, with that time. It opens nothing.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     untold: Vec<(String, u64)>,
     /// The language of the host's last page on this computer, unless that was English. The desktop's notifications need it at login.
@@ -101,6 +101,8 @@ pub(super) struct Reception {
     /// The times of the latest knocks.
     knocks: VecDeque<Instant>,
     rng: SecretRng,
+    /// The time in microseconds since 1970.
+    unix_us: u64,
 }
 
 impl Register {
@@ -113,7 +115,7 @@ impl Register {
         !self.doors.is_empty() || self.link.is_some() || !self.visitors.is_empty()
     }
 
-    /// Whether the server must listen in the network: to let browsers in, or to tell one that its visit has ended.
+    /// Whether the server must listen in the network: to let browsers in, or to tell them that their link or visit has ended.
     pub(crate) fn is_awaited(&self) -> bool {
         self.is_open() || !self.untold.is_empty()
     }
@@ -154,6 +156,7 @@ impl Reception {
             personal: Vec::new(),
             knocks: VecDeque::new(),
             rng: SecretRng::from_seed(seed),
+            unix_us: 0,
         }
     }
 
@@ -210,7 +213,7 @@ impl Reception {
     /// Ends every code and every visitor's secret. The accounts stay, and new personal codes open them again.
     pub(super) fn end_secrets(&mut self) {
         self.register.doors.clear();
-        self.register.link = None;
+        self.close(None);
         for name in self.register.names() {
             self.renew(name);
         }
@@ -238,7 +241,11 @@ impl Reception {
     pub(super) fn close(&mut self, door: Option<GroupName>) {
         match door {
             Some(group) => self.register.doors.retain(|(its, _)| *its != group),
-            None => self.register.link = None,
+            None => {
+                if let Some(link) = self.register.link.take() {
+                    self.note_untold(link);
+                }
+            }
         }
     }
 
@@ -430,6 +437,9 @@ impl Reception {
     /// Removes the matching people. `matches` learns whether each is admitted, and when its wait ends if not.
     pub(super) fn dismiss(&mut self, matches: impl Fn(&Visitor, Option<Instant>) -> bool) -> Vec<Visitor> {
         let mut gone: Vec<Visitor> = self.register.visitors.extract_if(.., |it| matches(it, None)).collect();
+        if let Some(last) = gone.last() {
+            self.note_untold(last.secret.clone());
+        }
         // A former visitor's code or knock would open the account of whoever gets her login name next.
         let former = &BTreeSet::from_iter(gone.iter().map(|it| it.name)) - &self.register.names();
         self.personal.retain(|it| !former.contains(&it.name));
@@ -440,33 +450,21 @@ impl Reception {
         gone
     }
 
-    /// Notes that a visit has ended at this time of day, and that its page does not know.
-    pub(super) fn note_untold(&mut self, visitor: &Visitor, at: u64) {
-        let untold = &mut self.register.untold;
-        untold.push((visitor.secret.clone(), at));
-        untold.drain(..untold.len().saturating_sub(VISITORS_MAX));
+    /// Notes that a link or a visit has ended. Any number of browsers may have it, so no refusal shortens the wait for them.
+    fn note_untold(&mut self, secret: String) {
+        self.register.untold = vec![(secret, self.unix_us)];
     }
 
-    /// Notes that a page learns that this secret is void.
-    pub(super) fn note_told(&mut self, guess: &str) {
-        self.register.untold.retain(|(secret, _)| !is_same(secret, guess));
-    }
-
-    /// Stops waiting for the pages that have not come in time. A clock that is set back does not prolong that.
-    pub(super) fn expire_untold(&mut self, now: u64) {
-        self.register.untold.retain(|(_, at)| at.abs_diff(now) < TOLD_WITHIN);
+    /// Sets the time of day, and stops waiting for the pages that have not come. A clock that is set back does not prolong that.
+    pub(super) fn set_time(&mut self, unix_us: u64) {
+        self.unix_us = unix_us;
+        self.register.untold.retain(|(_, at)| at.abs_diff(unix_us) < TOLD_WITHIN);
     }
 
     /// Returns when the first wait or personal code ends.
     pub(super) fn timeout(&self) -> Option<Instant> {
         self.waiting.iter().map(|it| it.until).chain(self.personal.iter().map(|it| it.until)).min()
     }
-}
-
-/// Whether a reader could take one name for the other.
-fn is_alike(one: &str, other: &str) -> bool {
-    let others = looks(other);
-    looks(one).iter().any(|look| others.contains(look))
 }
 
 fn joined(names: &[UserName], between: &str) -> String {

@@ -76,6 +76,8 @@ pub struct PageServer<S = Infallible> {
     /// A server that has one has no seats.
     pub(super) service: Option<S>,
     reception: Reception,
+    /// What the host's pages have last heard of it.
+    entrances: door::Entrances,
     /// The names of the members of the host's groups, which no one can take at the door.
     pub(super) members: BTreeMap<GroupName, Vec<String>>,
     connections: BTreeMap<StreamId, Connection>,
@@ -176,6 +178,7 @@ impl<S: Service> PageServer<S> {
             site,
             service,
             reception,
+            entrances: door::Entrances::default(),
             members: BTreeMap::new(),
             connections: BTreeMap::new(),
             seats: BTreeMap::new(),
@@ -310,7 +313,7 @@ impl<S: Service> PageServer<S> {
     /// Sets the time that answers carry, in microseconds since 1970.
     pub fn set_time(&mut self, unix_us: u64) {
         self.unix_us = unix_us;
-        self.reception.expire_untold(unix_us);
+        self.reception.set_time(unix_us);
     }
 
     /// Returns the next task for the disk, and the connection that its answer goes to.
@@ -367,6 +370,7 @@ impl<S: Service> PageServer<S> {
 
     /// Sends each page the lines that it has not received.
     pub(super) fn flush(&mut self) {
+        self.report_entrances();
         for (&stream, connection) in &mut self.connections {
             if let Connection::Page(page) = connection {
                 page.flush();
@@ -384,6 +388,9 @@ impl<S: Service> PageServer<S> {
 
     /// Says goodbye to all pages, because the node ends.
     pub(super) fn end(&mut self) {
+        for seat in self.seats.values_mut() {
+            seat.uploads.delete_exports();
+        }
         self.flush();
         self.close_where(CloseCode::Away, "the node has ended", |it| {
             matches!(it, Connection::Page(_) | Connection::Caller { .. })

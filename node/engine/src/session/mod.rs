@@ -441,6 +441,7 @@ impl Session {
             && self.progress.has_room()
             && self.responses.is_idle(&self.core)
             && !self.erasures.awaits_inventory()
+            && !self.files.is_about_to_offer()
             && self.renewal.is_idle(&self.core);
         matches!(self.core.phase, SessionPhase::Running) && has_room
     }

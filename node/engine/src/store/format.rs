@@ -33,13 +33,13 @@ pub const FORMAT: FileFormat = FileFormat {
     ],
 };
 
+/// Notes that the user has had another computer.
+pub(super) const NOTE_OTHER_COMPUTER: &str = "INSERT OR REPLACE INTO facts VALUES ('other_computer', 1)";
+
 /// Tests with files of earlier versions.
 ///
 /// `format-2.db` belongs to a node called ann at commit `5dee51e`, vacuumed. The node was killed while it was in the
 /// groups `ops`, `lobby` and `Lobby`, after it had left `gone`, with private messages to `bob` and `Bob` under way.
-/// Notes that the user has had another computer.
-pub(super) const NOTE_OTHER_COMPUTER: &str = "INSERT OR REPLACE INTO facts VALUES ('other_computer', 1)";
-
 #[cfg(test)]
 mod tests {
     use std::fs;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use decury::base::id::{MessageId, UserName};
+use decury_model::groups::invitation_line::is_follow_text;
 use decury_model::messages::rows::{Key, Position, SystemLine, UNREAD_MAX};
 use decury_model::records::journal_record::HistoryEntry;
 use decury_model::session::row_query::{MessageRow, Row, RowAnswer, RowQuery, Rows, UnreadMessage};
@@ -225,16 +226,22 @@ impl Talk<'_> {
         self.scan(&Stretch::ArrivedLast(rows), &query.hidden, |place, _, entry| {
             if counts(&entry) && !query.me.is(entry.from) && !marks.has_elsewhere(place.sort_time(), entry.id)
             {
-                found.push((place, entry.id, query.me.is_mentioned(entry.from, &entry.text)));
+                let is_mention = query.me.is_mentioned(entry.from, &entry.text);
+                let invitation = match entry.text.invitation() {
+                    // A continuation has a question of its own.
+                    Some(line) if !is_follow_text(entry.text.safe().as_bytes()) => Some(Box::new(line)),
+                    _ => None,
+                };
+                found.push((place, entry.id, is_mention, invitation));
             }
             found.len() < UNREAD_MAX
         })?;
         let mut places: Vec<Place> = found.iter().map(|(place, ..)| *place).collect();
         places.sort_unstable();
         let mut unread = Vec::new();
-        for (place, id, is_mention) in found.into_iter().rev() {
+        for (place, id, is_mention, invitation) in found.into_iter().rev() {
             let rank = places.partition_point(|other| *other < place);
-            unread.push(UnreadMessage { id, rank, is_mention });
+            unread.push(UnreadMessage { id, rank, is_mention, invitation });
         }
         Ok(unread)
     }

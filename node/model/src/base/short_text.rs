@@ -288,6 +288,12 @@ pub fn looks(name: &str) -> [String; 2] {
     [skeleton(&visible(name)), skeleton(&caseless(name))]
 }
 
+/// Whether a reader could take one name for the other.
+pub fn is_alike(one: &str, other: &str) -> bool {
+    let others = looks(other);
+    looks(one).iter().any(|look| others.contains(look))
+}
+
 impl Argument for DisplayName {
     fn to_sentence(&self) -> Sentence {
         self.as_str().to_sentence()

@@ -15,7 +15,7 @@ use crate::records::journal_record::{ExportFormat, HISTORY_QUERY_DEFAULT, HISTOR
 use crate::{
     Alerts, Argument, BadAlerts, BadFaultRule, BadGroupTitle, BadInvitation, BadPattern, BadShortText,
     Change, Chat, Command, DeviceCommand, DoorRequest, ErrorCode, FaultChange, HistoryPart, HostName,
-    Management, MessageRef, PeopleCommand, Response, Sentence, Title, english, fold, sanitise, sentence,
+    Management, MessageRef, PeopleCommand, Response, Sentence, Title, fold, sanitise, sentence,
 };
 
 /// The text after a command's name.
@@ -56,7 +56,7 @@ pub(super) fn safe_text(text: &str) -> Result<Bytes, CommandError> {
         (false, false) => Err(too_long()),
         (false, true) => {
             let (code, why) = too_long();
-            Err((code, english!("with its control characters replaced, the text is {why}")))
+            Err((code, sentence!("with its control characters replaced, the text is {why}")))
         }
     }
 }
@@ -103,24 +103,21 @@ impl<'a> Arguments<'a> {
     }
 
     /// Like a command's help, this is English in every language.
-    pub(super) fn wrong(&self, reason: &str) -> CommandError {
-        (
-            ErrorCode::BadCommand,
-            Sentence::advising(Sentence::words(reason), english!("usage: {usage}", usage = self.usage)),
-        )
+    pub(super) fn wrong(&self, reason: Sentence) -> CommandError {
+        (ErrorCode::BadCommand, Sentence::advising(reason, sentence!("usage: {usage}", usage = self.usage)))
     }
 
     fn unexpected(&self, word: &str) -> CommandError {
-        self.wrong(&format!("unexpected argument: {}", shortened(word)))
+        self.wrong(sentence!("unexpected argument: {word}", word = shortened(word)))
     }
 
     pub(super) fn group(&mut self) -> Result<GroupName, CommandError> {
-        self.group_or_none()?.ok_or_else(|| self.wrong("no group given"))
+        self.group_or_none()?.ok_or_else(|| self.wrong(sentence!("no group given")))
     }
 
     pub(super) fn user(&mut self) -> Result<UserName, CommandError> {
-        let user = self.word().ok_or_else(|| self.wrong("no user given"))?;
-        user_name(user).map_err(|(_, why)| self.wrong(&why.to_string()))
+        let user = self.word().ok_or_else(|| self.wrong(sentence!("no user given")))?;
+        user_name(user).map_err(|(_, why)| self.wrong(why))
     }
 
     /// Parses a user, a code that may have blanks between its digits, and `--other` or `--as USER`.
@@ -155,19 +152,18 @@ impl<'a> Arguments<'a> {
             return Err(self.unexpected(second));
         }
         let pattern = text.strip_prefix('@').unwrap_or(text);
-        let pattern = pattern.parse().map_err(|bad: BadPattern| self.wrong(&bad.to_string()))?;
+        let pattern = pattern.parse().map_err(|bad: BadPattern| self.wrong(Sentence::words(bad)))?;
         Ok(Command::Users { pattern: Some(pattern), after })
     }
 
     /// Parses a message's id, `last`, or the name of the user whose latest message is meant.
     pub(super) fn message(&mut self) -> Result<MessageRef, CommandError> {
-        let word = self.word().ok_or_else(|| self.wrong("no message given"))?;
+        let word = self.word().ok_or_else(|| self.wrong(sentence!("no message given")))?;
         if is_keyword(word, "last") {
             return Ok(MessageRef::Last);
         }
         let id = bare(word).parse().map(MessageRef::Id);
-        id.or_else(|_| user_name(word).map(MessageRef::LatestOf))
-            .map_err(|(_, why)| self.wrong(&why.to_string()))
+        id.or_else(|_| user_name(word).map(MessageRef::LatestOf)).map_err(|(_, why)| self.wrong(why))
     }
 
     /// Parses the message to answer, perhaps behind its group, and the whole text after the following blank.
@@ -176,7 +172,7 @@ impl<'a> Arguments<'a> {
         let to = self.message()?;
         let text = without_margins(self.take_rest());
         match if text.contains('\n') { text } else { text.trim_start() } {
-            "" => Err(self.wrong("no text given")),
+            "" => Err(self.wrong(sentence!("no text given"))),
             text => Ok(Command::Reply { group, to, text: safe_text(text)? }),
         }
     }
@@ -187,12 +183,12 @@ impl<'a> Arguments<'a> {
         let receiver = if has_receiver { self.word() } else { None };
         let quoted = self.take_rest().trim();
         if !quoted.starts_with('"') {
-            return Err(self.wrong("expected a text in straight double quotation marks"));
+            return Err(self.wrong(sentence!("expected a text in straight double quotation marks")));
         }
-        let text: String =
-            serde_json::from_str(quoted).map_err(|why| self.wrong(&format!("invalid JSON: {why}")))?;
+        let text: String = serde_json::from_str(quoted)
+            .map_err(|why| self.wrong(sentence!("invalid JSON: {why}", why = Sentence::words(why))))?;
         match (without_margins(&text), receiver) {
-            ("", _) => Err(self.wrong("no text given")),
+            ("", _) => Err(self.wrong(sentence!("no text given"))),
             (text, Some(receiver)) => match receiver.parse() {
                 Ok(id) => Ok(Command::Reply { group: None, to: MessageRef::Id(id), text: safe_text(text)? }),
                 Err(_) => private(receiver, text),
@@ -207,10 +203,10 @@ impl<'a> Arguments<'a> {
         let formats =
             [("text", ExportFormat::Text), ("json", ExportFormat::Json), ("shiviz", ExportFormat::Shiviz)];
         match (formats.into_iter().find(|(name, _)| is_keyword(format, name)), path(rest)) {
-            (Some(_), "") => Err(self.wrong("no file given")),
+            (Some(_), "") => Err(self.wrong(sentence!("no file given"))),
             (Some((_, format)), path) => Ok(Command::Export { chat: None, format, path: path.into() }),
-            (None, "") => Err(self.wrong("expected a format and a file")),
-            (None, _) => Err(self.wrong(&format!("unknown format {}", shortened(format)))),
+            (None, "") => Err(self.wrong(sentence!("expected a format and a file"))),
+            (None, _) => Err(self.wrong(sentence!("unknown format {word}", word = shortened(format)))),
         }
     }
 
@@ -244,7 +240,7 @@ impl<'a> Arguments<'a> {
     pub(super) fn send_file(&mut self) -> Result<Command, CommandError> {
         let (name, rest) = split_word(self.take_rest());
         match path(rest) {
-            "" => Err(self.wrong("expected a receiver and a file")),
+            "" => Err(self.wrong(sentence!("expected a receiver and a file"))),
             path => Ok(Command::SendFile {
                 chats: chats(name)?,
                 path: path.into(),
@@ -264,20 +260,24 @@ impl<'a> Arguments<'a> {
 
     /// Parses the number of a file.
     pub(super) fn file_number(&mut self) -> Result<u32, CommandError> {
-        let word = self.word().ok_or_else(|| self.wrong("no number given"))?;
+        let word = self.word().ok_or_else(|| self.wrong(sentence!("no number given")))?;
         bare(word)
             .parse()
-            .map_err(|_| self.wrong(&format!("{} is not the number of a file", shortened(word))))
+            .map_err(|_| self.wrong(sentence!("{word} is not the number of a file", word = shortened(word))))
     }
 
     pub(super) fn host(&mut self) -> Result<HostName, CommandError> {
-        let word = self.word().ok_or_else(|| self.wrong("no address given"))?;
+        let word = self.word().ok_or_else(|| self.wrong(sentence!("no address given")))?;
         let why = match bare(word).parse() {
             Ok(HostName::Address(at)) if at.ip().is_unspecified() => "it names no particular computer",
             Ok(host) => return Ok(host),
             Err(_) => "expected HOST:PORT with a port from 1 to 65535, as in 192.0.2.7:40715",
         };
-        Err(self.wrong(&format!("invalid address {}: {why}", shortened(word))))
+        Err(self.wrong(sentence!(
+            "invalid address {word}: {why}",
+            word = shortened(word),
+            why = Sentence::words(why)
+        )))
     }
 
     /// Parses which messages the bell rings for, and perhaps a conversation before or after that.
@@ -289,7 +289,7 @@ impl<'a> Arguments<'a> {
             bare(self.peek()).parse::<Alerts>().is_err() && self.rest.split_whitespace().count() > 1;
         let mut chat = if begins_with_chat { Some(self.chat()?) } else { None };
         let word = bare(self.word().unwrap_or_default());
-        let of = word.parse().map_err(|bad: BadAlerts| self.wrong(&bad.to_string()))?;
+        let of = word.parse().map_err(|bad: BadAlerts| self.wrong(Sentence::words(bad)))?;
         if chat.is_none() && !self.peek().is_empty() {
             chat = Some(self.chat()?);
         }
@@ -298,7 +298,7 @@ impl<'a> Arguments<'a> {
 
     /// Parses the word `on` or `off`.
     pub(super) fn on_or_off(&mut self) -> Result<bool, CommandError> {
-        self.word().and_then(on_or_off).ok_or_else(|| self.wrong("expected on or off"))
+        self.word().and_then(on_or_off).ok_or_else(|| self.wrong(sentence!("expected on or off")))
     }
 
     /// Parses a group and the `@USER` who gets its invitation. Both are optional, and may come in any order.
@@ -338,7 +338,11 @@ impl<'a> Arguments<'a> {
         });
         words.truncate(words.len() - usize::from(order.is_some()));
         // A script means what it says, and a hint must not change that.
-        let hint = if self.is_script { None } else { misunderstanding(&words).map(|why| self.wrong(&why)) };
+        let hint = if self.is_script {
+            None
+        } else {
+            misunderstanding(&words).map(|why| self.wrong(Sentence::words(why)))
+        };
         let (group, title) = self.spoken_name(&words).map_err(|error| hint.clone().unwrap_or(error))?;
         let mut join = if secret.is_empty() {
             Command::Join { group, order }
@@ -356,7 +360,7 @@ impl<'a> Arguments<'a> {
 
     /// Parses a group's name as people write it. One that is no handle becomes the title, from which the handle is derived.
     fn spoken_name(&self, words: &[&str]) -> Result<(GroupName, Option<Title>), CommandError> {
-        let [first, rest @ ..] = words else { return Err(self.wrong("no group given")) };
+        let [first, rest @ ..] = words else { return Err(self.wrong(sentence!("no group given"))) };
         let plain = self.named_group(first);
         if !first.starts_with(is_quote) {
             // A mistyped order or option must not found another group.
@@ -370,7 +374,11 @@ impl<'a> Arguments<'a> {
                 && is_near_order(word)
             {
                 let why = "the order must be fifo, causal, total or safe; put a name with spaces in quotation marks";
-                return Err(self.wrong(&format!("unknown order {}: {why}", shortened(word))));
+                return Err(self.wrong(sentence!(
+                    "unknown order {word}: {why}",
+                    word = shortened(word),
+                    why = Sentence::words(why)
+                )));
             }
         }
         match (plain, Title::as_name(bare_title(&words.join(" ")))) {
@@ -397,7 +405,8 @@ impl<'a> Arguments<'a> {
 
     fn named_group(&self, word: &str) -> Result<GroupName, CommandError> {
         if word.starts_with("--") {
-            return Err(self.wrong(&format!("expected a group's name in the place of {}", shortened(word))));
+            return Err(self
+                .wrong(sentence!("expected a group's name in the place of {word}", word = shortened(word))));
         }
         group_name(word)
     }
@@ -431,8 +440,8 @@ impl<'a> Arguments<'a> {
             both => both,
         };
         let wrong = |word: &str| match is_keyword(word, "before") || is_keyword(word, "after") {
-            true => self.wrong(&format!("expected a message's ID, as json mode shows it, behind {word}")),
-            false => self.wrong(&format!("N must be a number from 1 to {HISTORY_QUERY_MAX}")),
+            true => self.wrong(sentence!("expected a message's ID, as json mode shows it, behind {word}")),
+            false => self.wrong(sentence!("N must be a number from 1 to {HISTORY_QUERY_MAX}")),
         };
         let last = number.map(|word| {
             word.parse().ok().filter(|n| (1..=HISTORY_QUERY_MAX).contains(n)).ok_or_else(|| wrong(word))
@@ -445,7 +454,7 @@ impl<'a> Arguments<'a> {
     pub(super) fn find(&mut self) -> Result<Command, CommandError> {
         let words: Vec<String> = fold(self.take_rest()).split_whitespace().map(str::to_owned).collect();
         if words.is_empty() {
-            Err(self.wrong("no words given"))
+            Err(self.wrong(sentence!("no words given")))
         } else {
             Ok(Command::Find { chat: None, words })
         }
@@ -455,8 +464,8 @@ impl<'a> Arguments<'a> {
     pub(super) fn private(&mut self) -> Result<Command, CommandError> {
         let (user, text) = split_word(self.take_rest());
         match (user, text.trim()) {
-            ("", _) => Err(self.wrong("no user given")),
-            (_, "") => Err(self.wrong("no text given")),
+            ("", _) => Err(self.wrong(sentence!("no user given"))),
+            (_, "") => Err(self.wrong(sentence!("no text given"))),
             _ => private(user, text),
         }
     }
@@ -466,7 +475,7 @@ impl<'a> Arguments<'a> {
         if is_keyword(word, "clear") {
             return Ok(Some(FaultChange::Clear));
         }
-        let rule = bare(word).parse().map_err(|bad: BadFaultRule| self.wrong(&bad.to_string()))?;
+        let rule = bare(word).parse().map_err(|bad: BadFaultRule| self.wrong(Sentence::words(bad)))?;
         Ok(Some(FaultChange::Add(rule)))
     }
 
@@ -476,9 +485,9 @@ impl<'a> Arguments<'a> {
         let (group, is_on) = match (first.and_then(on_or_off), second.and_then(on_or_off)) {
             (_, Some(is_on)) => (first, is_on),
             (Some(is_on), None) => (second, is_on),
-            (None, None) => return Err(self.wrong("expected a group, and on or off")),
+            (None, None) => return Err(self.wrong(sentence!("expected a group, and on or off"))),
         };
-        let group = self.named_group(group.ok_or_else(|| self.wrong("no group given"))?)?;
+        let group = self.named_group(group.ok_or_else(|| self.wrong(sentence!("no group given")))?)?;
         Ok(Command::Keep { group, is_on })
     }
 
@@ -488,7 +497,7 @@ impl<'a> Arguments<'a> {
         code: ErrorCode,
     ) -> Result<Option<T>, CommandError> {
         match self.take_rest().trim() {
-            "" => Err(self.wrong("no text given")),
+            "" => Err(self.wrong(sentence!("no text given"))),
             "-" => Ok(None),
             text => short_text(text, code).map(Some),
         }
@@ -514,7 +523,7 @@ impl<'a> Arguments<'a> {
     pub(super) fn edit(&mut self) -> Result<Command, CommandError> {
         let message = self.own_message()?;
         match without_margins(self.take_rest()) {
-            "" => Err(self.wrong("no text given")),
+            "" => Err(self.wrong(sentence!("no text given"))),
             text => Ok(amend(message, Change::Edit(safe_text(text)?))),
         }
     }
@@ -527,7 +536,7 @@ impl<'a> Arguments<'a> {
     pub(super) fn door(&mut self, request: fn(String) -> DoorRequest) -> Result<Command, CommandError> {
         let name = bare(self.take_rest().trim()).trim_start_matches('@');
         if name.is_empty() {
-            return Err(self.wrong("no name given"));
+            return Err(self.wrong(sentence!("no name given")));
         }
         Ok(Command::People(PeopleCommand::Door(request(sanitise(name).chars().take(128).collect()))))
     }
@@ -538,7 +547,7 @@ impl<'a> Arguments<'a> {
             ("", _) => DeviceCommand::Code,
             ("off" | "no", _) => DeviceCommand::Off,
             (_, Ok(number)) if rest.len() == 6 => DeviceCommand::Confirm(number),
-            _ => return Err(self.wrong("expected the six digits that the new computer shows")),
+            _ => return Err(self.wrong(sentence!("expected the six digits that the new computer shows"))),
         };
         Ok(Command::Device(command))
     }

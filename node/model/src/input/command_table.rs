@@ -410,7 +410,7 @@ static COMMANDS: &[CommandSpec] = &[
             let name = arguments.user()?;
             let is_confirmed = !arguments.peek().is_empty();
             if is_confirmed && arguments.user()? != name {
-                return Err(arguments.wrong("the two names differ"));
+                return Err(arguments.wrong(sentence!("the two names differ")));
             }
             Ok(Command::DeleteAccount { name, is_confirmed })
         })

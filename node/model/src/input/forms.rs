@@ -1,4 +1,6 @@
 //! Reads what a person has entered into a form of the page. Each field is taken as it is, and no parser looks for commands in it.
+//!
+//! A text or an edit that is `guarded` must pass the `guard` first.
 
 use std::str::FromStr;
 
@@ -7,17 +9,33 @@ use decury::order::Order;
 use serde::Deserialize;
 
 use super::arguments::{safe_text, short_text};
+use super::guard;
+use super::typed::message_to;
 use super::words::CommandError;
 use crate::base::short_text::BadShortText;
 use crate::{
     Argument as _, BadInvitation, Change, Chat, Command, ErrorCode, HostName, Invitation, Management,
-    MessageRef, PeopleCommand, Response, Title, english, sentence,
+    MessageRef, Names, PeopleCommand, Response, Title, english, sentence,
 };
 
 /// The fields of a form. An empty title, name or emoji means none.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(untagged, deny_unknown_fields)]
 pub enum Form {
+    Text {
+        text: String,
+        #[serde(rename = "in")]
+        chat: Chat,
+        reply_to: Option<String>,
+        #[serde(default)]
+        guarded: bool,
+    },
+    /// A text that the guard has held back, and that the user wants to run.
+    Run {
+        run: String,
+        #[serde(rename = "in")]
+        chat: Chat,
+    },
     Create {
         create: String,
         order: Option<String>,
@@ -44,6 +62,8 @@ pub enum Form {
         text: String,
         #[serde(rename = "in")]
         chat: Chat,
+        #[serde(default)]
+        guarded: bool,
     },
     React {
         react: String,
@@ -60,12 +80,27 @@ pub enum Form {
 
 impl Form {
     /// Returns what the form asks for, or the refusal that says what is wrong with it.
-    pub fn command(self) -> Command {
-        self.read().unwrap_or_else(|(code, text)| Command::Refuse { code, text })
+    pub fn command(self, names: &Names) -> Command {
+        self.read(names).unwrap_or_else(|(code, text)| Command::Refuse { code, text })
     }
 
-    fn read(self) -> Result<Command, CommandError> {
+    fn read(self, names: &Names) -> Result<Command, CommandError> {
+        if let Form::Text { text, guarded, .. } | Form::Edit { text, guarded, .. } = &self {
+            if text.trim().is_empty() {
+                return Err(misfit("text"));
+            }
+            if *guarded {
+                guard::check(text, names)?;
+            }
+        }
         Ok(match self {
+            Form::Text { text, chat, reply_to, .. } => {
+                let reply_to = reply_to.map(|id| id.parse().map_err(|_| misfit("id"))).transpose()?;
+                message_to(chat, reply_to, &text)
+            }
+            Form::Run { run, chat } => {
+                guard::as_command(&run, chat, names).ok_or_else(|| misfit("command"))?
+            }
             Form::Create { create, order, secret } => {
                 if Invitation::find_all(&create).any(|(_, found)| found.is_ok()) {
                     let text = sentence!("this looks like an invitation; paste it under “Join a group”");
@@ -85,9 +120,10 @@ impl Form {
                 let group = chat.group().ok_or_else(|| misfit("in"))?;
                 Command::People(PeopleCommand::Manage(Some(group), Management::Title(optional(&title)?)))
             }
-            Form::Edit { text, .. } if text.trim().is_empty() => return Err(misfit("text")),
             // That function drops one line break at the end, and so keeps the text's own.
-            Form::Edit { edit, text, chat } => amend(chat, &edit, Change::Edit(safe_text(&(text + "\n"))?))?,
+            Form::Edit { edit, text, chat, .. } => {
+                amend(chat, &edit, Change::Edit(safe_text(&(text + "\n"))?))?
+            }
             Form::React { react, emoji, chat } => amend(chat, &react, Change::React(optional(&emoji)?))?,
             Form::Unsend { unsend, chat } => amend(chat, &unsend, Change::Unsend)?,
         })

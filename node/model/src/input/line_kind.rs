@@ -95,6 +95,20 @@ pub(super) fn is_known_command(line: &str) -> bool {
     }
 }
 
+/// Whether a line is a known command whose name has a letter, perhaps with stray characters.
+pub(super) fn is_named_command(line: &str) -> bool {
+    let head = head(line);
+    let name = head.strip_prefix(['!', '/']).map(first_word).unwrap_or_default();
+    name.contains(char::is_alphabetic) && command_table::is_known(name)
+}
+
+/// Returns what stands between a leading `>>` and the first colon or the line's end.
+pub(super) fn addressee(line: &str) -> Option<String> {
+    let head = head(line);
+    let name = head.strip_prefix(">>")?.split([':', '\n']).next()?;
+    Some(name.trim().to_owned())
+}
+
 fn is_mistyped_join(line: &str) -> bool {
     head(line).strip_prefix('!').is_some_and(|rest| command_table::is_near_group_change(first_word(rest)))
 }

@@ -8,6 +8,7 @@
 mod arguments;
 pub mod command_table;
 pub mod forms;
+pub mod guard;
 pub mod line_kind;
 pub mod line_reader;
 pub mod naming;
@@ -20,7 +21,7 @@ use decury::base::id::MessageId;
 
 use crate::{
     BadInvitation, Chat, Command, ErrorCode, Invitation, MessageRef, Names, PeopleCommand, Response,
-    Sentence, english, sentence,
+    Sentence, sentence,
 };
 use arguments::too_long;
 use line_kind::LineKind;
@@ -197,14 +198,17 @@ pub fn held_invitation(text: &str) -> Option<Command> {
 
 /// Parses the rest of a line that started with `>>`.
 fn addressed(line: &str, naming: Naming<'_>) -> Result<Command, CommandError> {
-    let wrong = |reason: &str| {
-        (ErrorCode::BadCommand, Sentence::advising(Sentence::words(reason), english!("usage: >> USER: text")))
+    let wrong = |reason| {
+        (
+            ErrorCode::BadCommand,
+            Sentence::advising(reason, sentence!("usage: {usage}", usage = ">> USER: text")),
+        )
     };
-    let (user, text) = line.split_once([':', '\u{ff1a}']).ok_or_else(|| wrong("missing colon"))?;
+    let (user, text) = line.split_once([':', '\u{ff1a}']).ok_or_else(|| wrong(sentence!("missing colon")))?;
     let text = text.strip_prefix(char::is_whitespace).unwrap_or(text);
     match (user.trim(), text.trim()) {
-        ("", _) => Err(wrong("no user given")),
-        (_, "") => Err(wrong("no text given")),
+        ("", _) => Err(wrong(sentence!("no user given"))),
+        (_, "") => Err(wrong(sentence!("no text given"))),
         (name, _) => match naming.whole(name)? {
             Some(user) => arguments::message(Some(Chat::User(user)), text),
             None => titles::parse(name, naming, |name| arguments::private(name, text)),

@@ -10,7 +10,7 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use super::words::{CommandError, bare, group_name, is_keyword, is_quote, split_word, user_name};
 use crate::{
     Alerts, Arrival, Chat, ErrorCode, GroupNames, NamedGroup, Names, Restored, Sentence, SessionEvent,
-    english,
+    sentence,
 };
 
 /// The longest typed name in bytes: a display name with separate accents, and a login name in brackets.
@@ -151,8 +151,8 @@ impl Naming<'_> {
                     && word.matches(is_quote).count() == 1 =>
                 {
                     let text = Sentence::advising(
-                        english!("no known user has the name in quotation marks"),
-                        english!("!u lists the login names"),
+                        sentence!("no known user has the name in quotation marks"),
+                        sentence!("!u lists the login names"),
                     );
                     return Err((ErrorCode::BadName, text));
                 }
@@ -232,10 +232,10 @@ impl Naming<'_> {
         if !is_quoted
             && found.is_some_and(|(user, rest)| rest.starts_with(" (") && self.names.has_namesake(user))
         {
-            let advice = english!("put the login name in quotation marks; !u lists those");
+            let advice = sentence!("put the login name in quotation marks; !u lists those");
             return Err((
                 ErrorCode::BadName,
-                Sentence::advising(english!("several people have this name"), advice),
+                Sentence::advising(sentence!("several people have this name"), advice),
             ));
         }
         Ok(found)
@@ -276,8 +276,11 @@ impl Naming<'_> {
             self.names.shown().get(user).map_or(user.to_string(), |name| name.beside(*user))
         };
         let users: Vec<_> = readings.keys().take(4).map(both).collect();
-        let text = format!("this could mean {}; put the login name in quotation marks", users.join(" or "));
-        Err((ErrorCode::BadName, Sentence::words(text)))
+        let text = sentence!(
+            "this could mean {users}; put the login name in quotation marks",
+            users = Sentence::list(users, Sentence::OR)
+        );
+        Err((ErrorCode::BadName, text))
     }
 }
 

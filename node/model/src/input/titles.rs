@@ -11,7 +11,7 @@ use decury::base::id::GroupName;
 use super::naming::{Naming, TYPED_MAX};
 use super::words::{CommandError, bare, group_name, split_word};
 use crate::base::short_text::caseless;
-use crate::{Chat, Command, ErrorCode, GroupNames, Names, Sentence};
+use crate::{Chat, Command, ErrorCode, GroupNames, Names, Sentence, sentence};
 
 /// The number of words that may stand before a title, such as a display name.
 const WORDS_BEFORE_MAX: usize = 6;
@@ -59,8 +59,11 @@ pub(super) fn parse(
     let users = chats.into_iter().filter(|chat| chat.user().is_some() && is_known(*chat, names));
     let meanings = Vec::from_iter(groups.into_iter().map(Chat::Group).chain(users).take(4).map(String::from));
     if meanings.len() > 1 {
-        let text = format!("this could mean {}; write one of those", meanings.join(" or "));
-        return Err((ErrorCode::BadName, Sentence::words(text)));
+        let text = sentence!(
+            "this could mean {names}; write one of those",
+            names = Sentence::list(meanings, Sentence::OR)
+        );
+        return Err((ErrorCode::BadName, text));
     }
     Ok(command)
 }
@@ -298,7 +301,8 @@ mod tests {
         ] {
             let command = parse_typed(line, &names).unwrap();
             assert_eq!(command.refusal(), Some(ErrorCode::BadName), "{line}");
-            assert!(format!("{command:?}").contains(meanings), "{command:?}");
+            let (Command::Refuse { text, .. } | Command::RefuseJoin { text, .. }) = command else { panic!() };
+            assert!(text.to_string().contains(meanings), "{text}");
         }
     }
 }

@@ -1,9 +1,9 @@
-//! Reads what a person has typed into an open conversation, in the page or on the full screen.
+//! Reads what a person has typed into an open conversation, on the full screen or at a client of the page's socket.
 
 use bytes::Bytes;
 use decury::base::id::MessageId;
 
-use crate::input::{self, line_kind};
+use crate::input::{self, guard, line_kind};
 use crate::{Chat, Command, ErrorCode, Invitation, MessageRef, Names, PeopleCommand, Response, sentence};
 
 /// An entry of one or more lines.
@@ -18,7 +18,7 @@ pub struct Typed<'a> {
     pub is_pasted: bool,
     /// Whether the user has said that it is text, whatever it looks like.
     pub is_text: bool,
-    /// Whether it is typed on the page, where only the name of a command makes one.
+    /// Whether it has come over the page's socket, where only the name of a command makes one.
     pub is_on_page: bool,
 }
 
@@ -38,6 +38,11 @@ impl Typed<'_> {
                 command => command,
             });
         };
+        // A terminal would have sent this to one person.
+        if is_on_page && !is_text && text.lines().any(|line| guard::is_addressed(line, names)) {
+            let (code, text) = guard::looks_like_command();
+            return Some(Command::Refuse { code, text });
+        }
         let mut command = input::parse_in(text, chat, reply_to, names)?;
         if is_text || is_unchanged_text(&command, chat, text, is_pasted) {
             command = message_to(chat, reply_to, text);
@@ -90,7 +95,7 @@ pub fn text_for(command: &Command, chat: Chat) -> Option<&Bytes> {
     }
 }
 
-fn message_to(chat: Chat, reply_to: Option<MessageId>, typed: &str) -> Command {
+pub(super) fn message_to(chat: Chat, reply_to: Option<MessageId>, typed: &str) -> Command {
     // The parser drops this line break, and so keeps the text's own.
     match input::as_text(&format!("{typed}\n"), None) {
         Command::Send { text, .. } => input::message_in(chat, reply_to.map(MessageRef::Id), text),

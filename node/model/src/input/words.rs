@@ -3,7 +3,7 @@
 use decury::base::id::{BadName, GroupName, UserName};
 use decury::order::Order;
 
-use crate::{Chat, DisplayName, ErrorCode, Sentence, english, fold, is_invisible};
+use crate::{Chat, DisplayName, ErrorCode, Sentence, fold, is_invisible, sentence};
 
 /// The error for an invalid line: a code, and a sentence for the user.
 pub(super) type CommandError = (ErrorCode, Sentence);
@@ -55,10 +55,10 @@ pub(super) fn user_name(word: &str) -> Result<UserName, CommandError> {
     name.parse().map_err(|_| match name.parse().ok().as_ref().and_then(DisplayName::login) {
         // Anyone can show any name, so only the user knows whether this login name is meant.
         Some(login) if !name.is_ascii() => {
-            let fact = english!("no one here is called {word}", word = shortened(word));
+            let fact = sentence!("no one here is called {word}", word = shortened(word));
             let text = match fold(name).is_ascii() {
-                true => english!("{fact}; did you mean {login:#}?"),
-                false => Sentence::advising(fact, english!("!lm lists the members")),
+                true => sentence!("{fact}; did you mean {login:#}?"),
+                false => Sentence::advising(fact, sentence!("!lm lists the members")),
             };
             (ErrorCode::BadName, text)
         }

@@ -16,9 +16,7 @@ use super::question::confirmation;
 use crate::base::obstacle::in_tenths;
 use crate::records::sync::SyncProgress;
 use crate::size;
-use crate::{
-    Argument, Chat, HostName, Naming, Program, Replaced, Sentence, english, plural, sentence, translatable,
-};
+use crate::{Argument, Chat, HostName, Naming, Program, Replaced, Sentence, english, plural, sentence};
 
 impl fmt::Display for Notice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -238,7 +236,7 @@ impl Notice {
             Notice::FileDamaged { name } => warning(sentence!(
                 "your copy of {name} is damaged or gone; it is replaced once someone who has the file is in reach, or you send it again"
             ))
-            .lasts(UntilDismissed),
+            .lasts(Standing),
             Notice::StrayFilesDeleted => quiet(sentence!("the files without a message are deleted")),
             Notice::StrangersWait => warning(sentence!(
                 "private messages from strangers fill their 64 MiB, so further ones wait with their senders; answer or \
@@ -335,7 +333,7 @@ fn is_on_this_computer(host: &HostName) -> bool {
 
 fn who_is(user: UserName, candidates: &[UserName]) -> Presentation {
     // Translators: this stands between the names of a list.
-    let known = Sentence::list(candidates, translatable(" or "));
+    let known = Sentence::list(candidates, Sentence::OR);
     let yes = |person| match candidates.len() {
         1 => english!("If it is {person}, compare codes with !verify {user:#}"),
         _ => english!("If it is {person}, compare codes with !verify {user:#} --as {person:#}"),

@@ -6,6 +6,7 @@ use decury::base::id::{MessageId, UserName};
 
 use super::mentions::Me;
 use crate::base::chat::Chat;
+use crate::groups::invitation_line::InvitationLine;
 use crate::messages::file_report::FileReport;
 use crate::messages::rows::{Placement, Position, Quote, Receipt, SystemLine};
 use crate::records::journal_record::HistoryEntry;
@@ -100,11 +101,13 @@ pub struct RowAnswer {
 }
 
 /// A message that the user has not read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnreadMessage {
     pub id: MessageId,
     /// Its place among the unread messages on a screen. A late message stands above those that have arrived before it.
     pub rank: usize,
     /// Whether it names the user.
     pub is_mention: bool,
+    /// The invitation that it consists of, unless the node asks about that by itself.
+    pub invitation: Option<Box<InvitationLine>>,
 }

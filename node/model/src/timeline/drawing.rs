@@ -16,6 +16,7 @@ use super::{
 };
 use crate::Alerts;
 use crate::base::key_tags;
+use crate::groups::invitation_line::InvitationLine;
 use crate::messages::markup::{self, Style, StyledPart};
 use crate::messages::rows::{Key, Quote, Receipt, Unread};
 use crate::people::screen_names::is_hashed_group;
@@ -157,6 +158,7 @@ impl Drawing<'_> {
                 group: chat.group().and_then(|name| self.group(name)),
                 title: chat.group().and_then(|name| self.names.title(name)),
                 continues_in: self.continuation(chat),
+                invitations: self.open_invitations(chat),
             };
             let is_current = match chat {
                 Chat::User(_) => conversation.unread.count > 0 || conversation.continues_in.is_none(),
@@ -170,6 +172,28 @@ impl Drawing<'_> {
             }
         }
         (current, former)
+    }
+
+    fn invitation(&self, line: &InvitationLine) -> GroupInvitation {
+        GroupInvitation {
+            chat: Chat::Group(line.invitation.group),
+            name: line.screen_name().worded(&self.names),
+            code: line.invitation.to_string(),
+            is_spent: self.present.group_ids.contains(&line.invitation.group_id()),
+        }
+    }
+
+    fn open_invitations(&self, chat: Chat) -> Vec<(Key, GroupInvitation)> {
+        let mut open = Vec::new();
+        for message in self.stored.unread.get(&chat).into_iter().flatten() {
+            let Some(invitation) = message.invitation.as_ref().map(|line| self.invitation(line)) else {
+                continue;
+            };
+            if !invitation.is_spent && !self.seen.contains(chat, message.id) {
+                open.push((Key::Message(message.id), invitation));
+            }
+        }
+        open
     }
 
     fn group(&self, name: GroupName) -> Option<Group> {
@@ -238,6 +262,7 @@ impl Drawing<'_> {
             is_blocked: self.present.blocked.contains(&user),
             is_verified: self.present.verified.contains(&user),
             why_waiting: self.why_waiting(user).map(|why| why.capitalised().isolated(&self.names)),
+            is_former_visitor: self.is_former_visitor(user),
             could_be: self.present.candidates.get(&user).into_iter().flatten().map(recognising).collect(),
             host: member.and_then(|member| member.host).or(self.present.hosts.get(&user).copied()),
             route: match member.map(|member| member.reached).or(is_absent.then_some(Reached::No)) {
@@ -259,15 +284,18 @@ impl Drawing<'_> {
 
     /// Returns what holds private messages to a user back, unless that is only being out of reach.
     fn why_waiting(&self, user: UserName) -> Option<Sentence> {
-        let Present { awaiting_trust, hosts, members, away, .. } = self.present;
-        if awaiting_trust.contains(&user) {
+        if self.present.awaiting_trust.contains(&user) {
             return Some(sentence!("{user} has a new key. Your message waits until you have compared codes"));
         }
+        self.is_former_visitor(user)
+            .then(|| sentence!("{user} no longer visits any of your groups, and gets no messages from you"))
+    }
+
+    fn is_former_visitor(&self, user: UserName) -> bool {
+        let Present { me, hosts, members, away, .. } = self.present;
         let is_member = members.values().flatten().any(|member| member.name == user)
             || away.values().flatten().any(|member| member.name == user);
-        (hosts.contains_key(&user) && !is_member).then(|| {
-            sentence!("{user} no longer visits any of your groups, and gets your message only by coming back")
-        })
+        hosts.contains_key(&user) && !is_member && user != *me
     }
 
     /// Returns the items of a window. The `former` ones save parsing their markup again.
@@ -344,12 +372,7 @@ impl Drawing<'_> {
             reactions: Vec::new(),
             flags: Vec::new(),
             file: text.offer().map(|offer| self.file(offer, text, stored)),
-            invitation: text.invitation().map(|line| GroupInvitation {
-                chat: Chat::Group(line.invitation.group),
-                name: line.screen_name().worded(&self.names),
-                code: line.invitation.to_string(),
-                is_spent: self.present.group_ids.contains(&line.invitation.group_id()),
-            }),
+            invitation: text.invitation().map(|line| self.invitation(&line)),
             clock: BTreeMap::new(),
             crossed: Vec::new(),
             delivery: Some(Delivery::Pending),

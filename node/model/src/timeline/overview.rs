@@ -7,7 +7,9 @@ use decury::base::id::UserName;
 use decury::order::Order;
 use serde::Serialize;
 
+use super::GroupInvitation;
 use crate::base::as_text;
+use crate::messages::rows::Key;
 use crate::messages::rows::{Quote, Unread};
 use crate::{Alerts, Chat, NoticeChoice, Severity, Title};
 
@@ -33,6 +35,8 @@ pub struct Conversation {
     pub title: Option<String>,
     /// The present conversation with this person, if this one is from before a new key was accepted.
     pub continues_in: Option<Chat>,
+    /// The invitations that the user has neither read nor accepted, each with its message.
+    pub invitations: Vec<(Key, GroupInvitation)>,
 }
 
 /// Returns the list of every screen: the conversation with the latest message first, and the empty ones last.
@@ -132,6 +136,8 @@ pub struct Person {
     pub is_verified: bool,
     /// Why a private message to the user waits, if being out of reach is not the reason.
     pub why_waiting: Option<String>,
+    /// Whether this is a visitor who is in none of the user's groups any more, and so gets no messages.
+    pub is_former_visitor: bool,
     /// A choice for each known person whose new key this user may be.
     pub could_be: Vec<NoticeChoice>,
     /// The host of a visitor.

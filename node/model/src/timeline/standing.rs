@@ -69,6 +69,7 @@ impl StandingNotices {
                 Notice::PeerSuspected { .. }
                     | Notice::MergeRefused { .. }
                     | Notice::StoreTrouble { .. }
+                    | Notice::FileDamaged { .. }
                     | Notice::Syncing(_)
             )
         };

@@ -39,7 +39,7 @@ export function showHelp({ command, text, commands }, isVisitor) {
   const showCommands = () => showSheet(t('Commands'), () => [
     table(rows),
     paragraph(t('More: {commands}', { commands: more.join(' ') }), 'soft'),
-    paragraph(t('!help COMMAND explains one. To send a text that begins with !, type it twice.'), 'soft'),
+    paragraph(t('!help COMMAND explains one. Each command asks before it runs.'), 'soft'),
   ]);
   showSheet(t('Help'), () => [table(BASICS), action(t('Commands'), showCommands)]);
 }

@@ -1,181 +1,134 @@
 // The files of a draft: those that the user has chosen, dropped or pasted, until they are sent.
 
-import { keepUpload } from './copies.js';
 import { $, make, update } from './dom.js';
+import { contentOf, keep, prepare, release, withFiles } from './file-store.js';
 import { icon } from './icons.js';
-import { t, tn } from './language.js';
-import { isConnected, newId } from './link.js';
-import { duration, isVoice, kindByName, measure, typeOf } from './media.js';
+import { t } from './language.js';
+import { isConnected } from './link.js';
+import { duration, isVoice, kindByName, typeOf } from './media.js';
 import { recall, remember } from './memory.js';
 import { notice } from './notices.js';
-import { COPY_MAX, withFiles } from './outbox-store.js';
-import { postFile } from './outbox.js';
-import { rarerFormats, withoutMetadata } from './photo.js';
+import { rarerFormats } from './photo.js';
 import { previewBlob } from './previews.js';
 import { isFormer, me } from './scene.js';
-import { UNREADABLE } from './transfer.js';
 import { canWrite, changed, open, view } from './view.js';
 import { isolated } from './words.js';
 
+/** @import { Attachment } from './file-store.js' */
+/** @import { Failure } from './link.js' */
 /** @import { Looks } from './media.js' */
-/** @import { Entry, How } from './outbox.js' */
-/** @import { Item } from './sheet.js' */
-
-/** @typedef {Looks & { id: string, file: File, original: File }} Attachment `file` is the original without its metadata. */
 
 const LOAD_LATER_MS = 60_000;
 
-/** @type {Map<string, Attachment[]>} By conversation. */
-const attached = new Map();
-/** @type {WeakMap<Entry, Attachment & { sent: Attachment[] }>} The files of one draft share `sent`, the photos that lost their metadata. */
-const posted = new WeakMap();
 /** @type {HTMLInputElement} It is not in the document, so only this keeps it from the garbage collector. */
 let chooser;
-/** @type {Promise<unknown> | null} Work on attachments that is not finished. */
-export let preparing = null;
 
-/** @param {() => Promise<unknown>} work It follows all earlier work, so that the files keep their order. */
-function prepare(work) {
-  const own = (preparing ?? Promise.resolve()).then(work).finally(() => {
-    if (preparing === own) preparing = null;
-    changed();
-  });
-  preparing = own;
+/** @type {(chat: string) => Attachment[]} */
+export function attachmentsOf(chat) {
+  const stored = recall(`attached ${chat}`) ?? [];
+  if (Array.isArray(stored)) return stored;
+  upgrade(chat);
+  return [];
 }
 
-/** @param {string} chat */
-const storageKey = (chat) => `draft ${me.user} ${chat}`;
-
-/** @param {string} chat Where an earlier page, or another tab, has attached files. */
-export function loadAttachments(chat) {
-  if (!recall(`attached ${chat}`)) return void attached.set(chat, []);
-  prepare(async () => attached.set(chat, await withFiles((files) => files.get(storageKey(chat))) ?? []));
+/** @param {string} chat Release 0.9.0 has kept its files in one item. */
+async function upgrade(chat) {
+  setAttachments(chat, []);
+  const key = `draft ${me.user} ${chat}`;
+  for (const { file, shape, preview } of await withFiles((files) => files.get(key)) ?? []) add(chat, keep(file, { shape, preview, isOriginal: true }));
+  withFiles((files) => files.delete(key));
 }
 
 /** @type {(chat: string, all: Attachment[]) => void} */
 export function setAttachments(chat, all) {
-  attached.set(chat, all);
+  remember(`attached ${chat}`, all);
   changed();
-  const copied = all.filter(({ original }) => original.size <= COPY_MAX);
-  if (!copied.length) remember(`attached ${chat}`, undefined);
-  const stored = copied.length ? withFiles((files) => files.put(copied, storageKey(chat))) : withFiles((files) => files.delete(storageKey(chat)));
-  // Other tabs look once this has changed.
-  stored.then((key) => key && attached.get(chat) === all && remember(`attached ${chat}`, newId()));
 }
 
-/** @param {string} chat */
-export const attachmentsOf = (chat) => attached.get(chat) ?? [];
+/** @type {(chat: string, file: Attachment) => void} */
+export const add = (chat, file) => setAttachments(chat, [...attachmentsOf(chat), file]);
+
+/** @type {(chat: string, file: Attachment) => void} */
+export function detach(chat, file) {
+  setAttachments(chat, attachmentsOf(chat).filter(({ id }) => id !== file.id));
+  release(file);
+}
 
 /**
  * @param {File[]} files
- * @param {Looks} [looks] Those of a forwarded file. This browser may be unable to decode it.
+ * @param {Looks} [looks] Those of a forwarded file.
  */
 export function attach(files, looks) {
-  const { chat } = view;
-  if (!chat || !canWrite()) return notice({ text: t('Choose a conversation first. Nothing was sent.') });
-  for (const original of files) {
-    prepare(async () => {
-      const about = { kind: 'file', user: original.name };
-      try {
-        const isSpoken = isVoice({ name: original.name, ...looks });
-        await add(chat, isSpoken ? original : await withoutMetadata(original), original, looks);
-      } catch (error) {
-        const asItIs = () => {
-          if (view.chat !== chat) open(chat);
-          prepare(() => add(chat, original, original, looks));
-        };
-        if (error instanceof DOMException) notice({ ...about, text: `${isolated(original.name)}: ${UNREADABLE}` });
-        else notice({ ...about, text: t('{file} was not attached: the browser cannot check it for a GPS position.', { file: original.name }), choices: [[t('Attach the original'), asItIs]] });
-      }
-    });
-  }
+  if (!view.chat || !canWrite()) return notice({ text: t('Choose a conversation first. Nothing was sent.') });
+  setAttachments(view.chat, [...attachmentsOf(view.chat), ...files.map((file) => keep(file, looks))]);
   $('#line').focus();
-}
-
-/** @type {(chat: string, file: File, original: File, known?: Looks) => Promise<void>} */
-export async function add(chat, file, original, known) {
-  const isComplete = known?.preview || isVoice({ name: file.name, ...known });
-  const looks = isComplete ? known : await measure(file);
-  setAttachments(chat, [...attachmentsOf(chat), { id: newId(), file, original, ...looks }]);
-}
-
-/**
- * Sends a draft's files. The first one takes its caption and its quote.
- * @type {(chat: string, how: How) => void}
- */
-export function sendAttachments(chat, how) {
-  sendFiles(chat, attachmentsOf(chat), how);
-  setAttachments(chat, []);
-}
-
-/** @type {(chat: string, all: Attachment[], how: How) => void} */
-export function sendFiles(chat, all, how) {
-  /** @type {Attachment[]} */
-  const sent = [];
-  for (const [index, attachment] of all.entries()) {
-    const { file, shape, preview } = attachment;
-    posted.set(postFile(chat, file, { ...(index ? {} : how), shape, preview }), { ...attachment, sent });
-  }
-}
-
-/** @param {Entry} entry A file that the node has refused. It returns to its draft. */
-export function fileRefused(entry) {
-  const known = posted.get(entry);
-  if (known) setAttachments(entry.chat, [...attachmentsOf(entry.chat), { id: known.id, file: known.file, original: known.original, shape: known.shape, preview: known.preview }]);
 }
 
 export function drawAttachments() {
   const { chat } = view;
-  if (!attached.has(chat)) {
-    attached.set(chat, []);
-    loadAttachments(chat);
-  }
-  $('#attached').hidden = !attachmentsOf(chat).length || isFormer(chat);
-  update($('#attached'), attachmentsOf(chat).map((attachment) => thumbnail(chat, attachment)));
+  const all = isFormer(chat) ? [] : attachmentsOf(chat);
+  $('#attached').hidden = !all.length;
+  update($('#attached'), all.map((file) => [`${file.id} ${file.isPrepared} ${file.isOriginal}`, () => thumbnail(chat, file)]));
+  const cleaned = all.filter(({ hasDetails }) => hasDetails);
+  $('#original').hidden = !cleaned.length;
+  $('#original input').checked = cleaned.length > 0 && cleaned.every(({ isOriginal }) => isOriginal);
 }
 
-/** @type {(chat: string, attachment: Attachment) => Item} */
-const thumbnail = (chat, { id, file, shape, preview }) => [id, () => {
-  const words = shape && isVoice({ name: file.name, shape }) ? t('Voice message, {duration}', { duration: duration(shape.millis) }) : file.name;
-  const picture = preview ? previewBlob(preview) : kindByName(file.name) === 'image' && new Blob([file], { type: typeOf(file.name) });
-  const name = make('bdi', {}, words);
-  const image = picture && make('img', { src: URL.createObjectURL(picture), alt: file.name, title: file.name });
-  if (image) {
-    image.addEventListener('error', () => image.replaceWith(name));
-    image.onload = image.onerror = () => URL.revokeObjectURL(image.src);
-  }
+/** @param {Pick<Attachment, 'name' | 'shape'>} file */
+export const labelOf = (file) => (isVoice(file) ? t('Voice message, {duration}', { duration: duration(file.shape?.millis ?? 0) }) : file.name);
+
+/** @type {(chat: string, file: Attachment) => HTMLElement} It prepares its file. */
+function thumbnail(chat, file) {
+  const name = make('bdi', {}, labelOf(file));
   const remove = () => {
-    setAttachments(chat, attachmentsOf(chat).filter((other) => other.id !== id));
+    detach(chat, file);
     $('#line').focus();
   };
-  const label = isVoice({ name: file.name, shape }) ? t('Remove the voice message') : t('Remove {file}', { file: file.name });
-  return make('li', {}, image || name, make('button', { class: 'icon', 'aria-label': label, onclick: remove }, icon('close')));
-}];
+  const label = isVoice(file) ? t('Remove the voice message') : t('Remove {file}', { file: file.name });
+  const isAttached = () => attachmentsOf(chat).some(({ id }) => id === file.id);
+  prepare(file).then(({ cleaned, facts }) => {
+    if (!file.isPrepared) return setAttachments(chat, attachmentsOf(chat).map((it) => (it.id === file.id ? { ...it, ...facts } : it)));
+    const picture = file.preview ? previewBlob(file.preview) : kindByName(file.name) === 'image' && new Blob([cleaned], { type: typeOf(file.name) });
+    if (!picture) return undefined;
+    const image = make('img', { src: URL.createObjectURL(picture), alt: file.name, title: file.name, onerror: () => image.replaceWith(name) });
+    for (const event of ['load', 'error']) image.addEventListener(event, () => URL.revokeObjectURL(image.src));
+    return name.replaceWith(image);
+  }, (/** @type {Failure} */ error) => {
+    if (error.code === 'no_copy') name.after(make('button', { class: 'choice', onclick: () => choose(remove) }, t('Attach it again')));
+    else if (isAttached()) refuse(chat, file, error);
+  });
+  return make('li', { 'aria-busy': `${!file.isPrepared}` }, name, make('button', { class: 'icon', 'aria-label': label, onclick: remove }, icon('close')));
+}
 
-/**
- * Offers to send the originals of photos and videos that the node has taken.
- * @type {(entry: Entry, number: number) => void}
- */
-export function fileSent(entry, number) {
-  const photo = posted.get(entry);
-  if (!photo) return;
-  const { file, original, sent } = photo;
-  keepUpload(number, file);
-  if (file === original) return;
-  sent.push(photo);
-  const sendOriginals = () => {
-    for (const each of sent.splice(0)) postFile(entry.chat, each.original, { shape: each.shape, preview: each.preview });
+/** @type {(chat: string, file: Attachment, error: Failure) => Promise<void>} */
+async function refuse(chat, file, { code, text }) {
+  const original = code === 'unchecked' && await contentOf({ ...file, isOriginal: true });
+  detach(chat, file);
+  const about = { kind: 'file', user: file.name };
+  if (!original) return notice({ ...about, text: `${isolated(file.name)}: ${text}` });
+  const asItIs = () => {
+    if (view.chat !== chat) open(chat);
+    add(chat, keep(original, { shape: file.shape, preview: file.preview, isOriginal: true }));
   };
-  const text = sent.length === 1
-    ? t('{file} was sent without its GPS position, if any, and other hidden details.', { file: original.name })
-    : tn(['{count} file was sent without its GPS position, if any, and other hidden details.', '{count} files were sent without their GPS positions, if any, and other hidden details.'], sent.length);
-  notice({ kind: 'position', text, choices: [[sent.length === 1 ? t('Send the original') : t('Send the originals'), sendOriginals]] });
+  const why = t('{file} was not attached: the browser cannot check it for a GPS position.', { file: file.name });
+  return notice({ ...about, text: why, choices: [[t('Attach the original'), asItIs]] });
+}
+
+/** @param {() => void} [chosen] */
+function choose(chosen) {
+  const onchange = () => {
+    chosen?.();
+    attach([...chooser.files ?? []]);
+  };
+  chooser = make('input', { type: 'file', multiple: '', onchange });
+  chooser.click();
 }
 
 // The user may attach a video later, while the node is out of reach.
 const loading = setInterval(() => isConnected() && rarerFormats().finally(() => clearInterval(loading)).catch(() => {}), LOAD_LATER_MS);
 
-$('#attach').onclick = () => {
-  chooser = make('input', { type: 'file', multiple: '', onchange: () => attach([...chooser.files ?? []]) });
-  chooser.click();
+$('#attach').onclick = () => choose();
+$('#original input').onchange = () => {
+  const isOriginal = $('#original input').checked;
+  setAttachments(view.chat, attachmentsOf(view.chat).map((file) => (file.hasDetails ? { ...file, isOriginal } : file)));
 };

@@ -85,3 +85,7 @@ export async function closeNotification(key, id) {
     if (!id || notification?.data === id) notification?.close();
   }
 }
+
+export async function closeAllNotifications() {
+  for (const notification of await (await worker)?.getNotifications() ?? shown.values()) notification.close();
+}

@@ -3,15 +3,29 @@
 import { make } from './dom.js';
 import { icon } from './icons.js';
 import { t } from './language.js';
-import { discard, postChange, waitingChanges } from './outbox.js';
-import { me } from './scene.js';
+import { isConnected } from './link.js';
+import { findMessage, me } from './scene.js';
+import { outbox } from './sending.js';
 import { confirmFirst } from './sheet.js';
+import { changed } from './view.js';
 import { direction, excerpt } from './words.js';
 
 /** @import { Chosen } from './drafts.js' */
-/** @import { Entry } from './outbox.js' */
+/** @import { Change, Entry } from './outbox.js' */
 /** @import { KeyedMessage } from './scene.js' */
 /** @import { Item } from './sheet.js' */
+
+/** A change shows after this time. Most are done sooner, and would only make the log jump. */
+const LATE_MS = 700;
+
+/** @type {(chat: string, change: Change, text: string) => void} */
+function postChange(chat, change, text) {
+  outbox.post({ chat, change, text });
+  setTimeout(changed, LATE_MS + 1);
+}
+
+/** @type {(chat: string, key: string) => Entry[]} */
+const waitingChanges = (chat, key) => outbox.entries.filter((entry) => entry.chat === chat && entry.change?.key === key);
 
 /** @type {(chat: string, key: string, kind: 'edit' | 'react') => Entry | undefined} */
 const latest = (chat, key, kind) => waitingChanges(chat, key).filter(({ change }) => change?.kind === kind).pop();
@@ -22,8 +36,8 @@ export const waitingText = (chat, key) => latest(chat, key, 'edit')?.text;
 /** @type {(chat: string, message: Chosen, text: string) => void} */
 export function edit(chat, { key, text: stored }, text) {
   const former = latest(chat, key, 'edit');
-  if (former) discard(former.id);
-  if (text !== (waitingText(chat, key) ?? stored)) postChange(chat, { kind: 'edit', key }, text);
+  if (former) outbox.discard(former.id);
+  if (text !== (waitingText(chat, key) ?? findMessage(key)?.text ?? stored)) postChange(chat, { kind: 'edit', key }, text);
 }
 
 /**
@@ -34,7 +48,7 @@ export function react(chat, { key, reactions }, emoji) {
   const stored = reactions.find(([, users]) => users.includes(me.user))?.[0] ?? '';
   const former = latest(chat, key, 'react');
   const wanted = emoji === (former?.text ?? stored) ? '' : emoji;
-  if (former) discard(former.id);
+  if (former) outbox.discard(former.id);
   if (wanted !== (latest(chat, key, 'react')?.text ?? stored)) postChange(chat, { kind: 'react', key }, wanted);
 }
 
@@ -43,7 +57,7 @@ export function askToDelete(chat, { key, file }, confirmed) {
   const title = file?.caption ? t('Delete this message and its caption for everyone?') : t('Delete this message for everyone?');
   confirmFirst({ title, text: t('People may have read or copied it already.'), yes: t('Delete') }, () => {
     // The others must not get a text that is about to be deleted.
-    for (const { id } of waitingChanges(chat, key)) discard(id);
+    for (const { id } of waitingChanges(chat, key)) outbox.discard(id);
     postChange(chat, { kind: 'unsend', key }, '');
     confirmed?.();
   });
@@ -62,11 +76,12 @@ function inWords({ change, text }) {
  */
 export function changesOf(chat, key) {
   const why = t('Waiting for the connection');
-  return waitingChanges(chat, key, { isLate: true }).map((entry) => [`change ${entry.id} ${entry.state}`, () => make(
+  const late = waitingChanges(chat, key).filter(({ rank }) => !isConnected() || Date.now() - rank >= LATE_MS);
+  return late.map((entry) => [`change ${entry.id} ${entry.state}`, () => make(
     'div',
     { class: 'change soft' },
     make('span', { class: 'mark', role: 'img', title: why, 'aria-label': why }, icon('waiting')),
     make('bdi', { dir: direction(inWords(entry)) }, inWords(entry)),
-    entry.state === 'waiting' && make('button', { class: 'choice', onclick: () => discard(entry.id) }, t('Cancel')),
+    entry.state === 'waiting' && make('button', { class: 'choice', onclick: () => outbox.discard(entry.id) }, t('Cancel')),
   )]);
 }

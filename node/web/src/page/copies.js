@@ -4,7 +4,7 @@ import { $, make } from './dom.js';
 import { download } from './download.js';
 import { size, t } from './language.js';
 import { ask, isConnected } from './link.js';
-import { hasPictures, isSmall, isVoice, kindOf, load, typeOf, unload } from './media.js';
+import { hasPictures, isSmall, isVoice, kindOf, load, preloadOf, typeOf, unload } from './media.js';
 import { isPlaying } from './player.js';
 import { dropPreviews } from './previews.js';
 import { me } from './scene.js';
@@ -206,7 +206,7 @@ export function elementOf(copy) {
   if (copy.element) return copy.element;
   const { name } = copy.file;
   const kind = copy.isSound ? 'audio' : kindOf(copy.file);
-  const element = kind === 'image' ? make('img', { alt: name }) : make(kind, { 'aria-label': isVoice(copy.file) ? t('Voice message') : name, controls: '', playsinline: '', preload: 'metadata' });
+  const element = kind === 'image' ? make('img', { alt: name }) : make(kind, { 'aria-label': isVoice(copy.file) ? t('Voice message') : name, controls: '', playsinline: '', preload: preloadOf(kind) });
   /** @param {boolean} isBroken */
   const end = (isBroken) => {
     if (copy.element !== element) return;
@@ -251,7 +251,7 @@ export function play(copy) {
   }
   const player = /** @type {HTMLMediaElement} */ (elementOf(copy));
   // The user may have gone elsewhere by then. A phone may want another tap, for which the player has its button.
-  player.addEventListener(player instanceof HTMLVideoElement ? 'loadedmetadata' : 'measured', () => player.offsetParent && player.play().catch(() => {}), { once: true });
+  player.addEventListener('loadedmetadata', () => player.offsetParent && player.play().catch(() => {}), { once: true });
   changed();
 }
 

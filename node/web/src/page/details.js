@@ -6,7 +6,7 @@ import { $, make } from './dom.js';
 import { exportChat } from './download.js';
 import { askToErase, isErasable } from './erasing.js';
 import { canInvite, invite, inviteButton, showPersonalCode } from './invite.js';
-import { sentence, sentences, t, tn } from './language.js';
+import { joined, sentence, sentences, t, tn } from './language.js';
 import { isConnected } from './link.js';
 import { ORDER_NAMES, avatar, nameOf, named, titleOf, titled, visitorMark } from './names.js';
 import { takeOver } from './notices.js';
@@ -203,7 +203,9 @@ function removing(chat, user) {
     return action(t('Remove visitor'), asking(t('The visit ends in all your groups, and the visitor’s data is deleted.'), `!deny ${user}`), 'danger');
   }
   if (group?.roles) {
-    const text = t('This person gets no more messages of the group, and earlier invitations stop working.');
+    const visitors = [...group.members, ...awayFrom(group)].filter((other) => personOf(other)?.host === user).map(named);
+    const along = visitors.length > 0 && t('Their visitors are removed too: {names}.', { names: joined(visitors) });
+    const text = sentences(t('This person gets no more messages of the group, and earlier invitations stop working.'), along);
     return group.roles.removable.includes(user) && action(t('Remove from the group'), asking(text, `!remove ${user} ${chat}`), 'danger');
   }
   const name = named(user);

@@ -112,7 +112,7 @@ async function askAgain() {
 
 export function showRefused() {
   if (isScanned) showEnd(t('This code no longer works'), t('Scan a new one at the computer that showed it. If you have been a visitor there, ask for your personal code.'));
-  else showEnd(t('Open this page at its new address'), t('Start Decury again by its icon, or at the address that it prints. Unsent text waits there. As a visitor, scan the host’s code.'));
+  else showEnd(t('Open this page at its new address'), t('Start Decury again by its icon, or at the address that it prints. Unsent text waits there. On a phone, scan the code that the computer shows.'));
 }
 
 /** @param {() => void} resume */

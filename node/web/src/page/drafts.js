@@ -1,17 +1,21 @@
 // What the user is about to send in each conversation, and the line that shows it. A draft outlasts a reload, and tabs share it.
 
+import { attachmentsOf, setAttachments } from './attachments.js';
 import { waitingText } from './changes.js';
 import { $, make, setText } from './dom.js';
-import { t } from './language.js';
+import { release } from './file-store.js';
+import { sentence, t } from './language.js';
 import { plain } from './markup.js';
 import { fileInWords } from './media.js';
 import { recall, remember } from './memory.js';
 import { completeMentions, endCompletion } from './mentions.js';
 import { named, titled } from './names.js';
-import { awayFrom, conversationOf, findMessage, groupOf, isFormer, me } from './scene.js';
+import { notice } from './notices.js';
+import { awayFrom, conversationOf, findMessage, groupOf, isFormer, me, personOf } from './scene.js';
 import { changed, view } from './view.js';
-import { direction, excerpt } from './words.js';
+import { direction, excerpt, isolated, listed } from './words.js';
 
+/** @import { Entry } from './outbox.js' */
 /** @import { KeyedMessage } from './scene.js' */
 
 /** @typedef {Pick<KeyedMessage, 'key' | 'author'> & Partial<KeyedMessage>} Chosen A message. After a reload, only these two fields are known. */
@@ -20,8 +24,6 @@ import { direction, excerpt } from './words.js';
  * @typedef {object} Draft
  * @property {string} text
  * @property {string} [returned] The start of the text that has come back unsent.
- * @property {boolean} [isPasted]
- * @property {boolean} [isForwarded] Whether it has another message's text, which is never a command.
  * @property {Chosen} [answers] The message that it replies to.
  * @property {Chosen} [edits] The message whose new text it is.
  */
@@ -71,7 +73,6 @@ export function draftOf(chat) {
 export function setDraft(chat, text) {
   const draft = draftOf(chat);
   draft.text = text;
-  if (!text) draft.isPasted = draft.isForwarded = false;
   if (chat) save(chat, draft);
   fill();
 }
@@ -79,6 +80,7 @@ export function setDraft(chat, text) {
 /** @param {string} chat */
 export function dropDraft(chat) {
   drafts.set(chat, { text: '' });
+  remember(`held ${chat}`, undefined);
   setDraft(chat, '');
 }
 
@@ -116,10 +118,27 @@ export function insert(text) {
   line.focus();
 }
 
-/** @param {string} text What was pasted or dropped outside of the line. */
-export function insertPasted(text) {
-  if (line.selectionStart === 0) draftOf(view.chat).isPasted = true;
-  insert(text);
+/** @param {Entry} entry One that no line can take back. */
+export function showUnsent({ text, files }) {
+  files.forEach(release);
+  const words = listed([...files.map(({ name }) => name), text]);
+  notice({ kind: 'unsent', stays: true, severity: 'warning', user: words, title: t('Not sent:'), text: isolated(words) });
+}
+
+/** @param {string[]} texts */
+export const inLines = (...texts) => texts.filter(Boolean).join('\n');
+
+/** @param {Entry} entry It returns to its draft. Such entries keep their order, ahead of what was written since. */
+export function giveBack(entry) {
+  const { chat, text, files, quote } = entry;
+  const draft = draftOf(chat);
+  if (draft.edits || !chat || isFormer(chat)) return showUnsent(entry);
+  const earlier = draft.returned && draft.text.startsWith(draft.returned) ? draft.returned : '';
+  const since = earlier ? draft.text.slice(earlier.length).replace(/^\n/, '') : draft.text;
+  draft.returned = inLines(earlier, text);
+  draft.answers ??= findMessage(quote);
+  setDraft(chat, inLines(draft.returned, since));
+  return setAttachments(chat, [...files, ...attachmentsOf(chat)]);
 }
 
 /**
@@ -137,17 +156,15 @@ export function drawDraft() {
   const { chat } = view;
   if (chat !== filled) {
     filled = chat;
-    drafts.delete('');
     endCompletion();
     fill();
   }
   const isClosed = isFormer(chat);
   $('#closed').hidden = !isClosed;
   setText($('#closed'), whyClosed(chat));
-  $('#write').hidden = isClosed || (!chat && !view.reason);
-  line.placeholder = chat ? t('Message') : t('Choose a conversation first');
+  $('#write').hidden = isClosed || !chat;
   // Translators: this names the field in which one writes to a group or a person.
-  line.setAttribute('aria-label', chat ? t('Message {conversation}', { conversation: titled(chat) }) : t('Command'));
+  line.setAttribute('aria-label', t('Message {conversation}', { conversation: titled(chat) }));
   const { answers, edits } = draftOf(chat);
   const chosen = edits ?? answers;
   $('#context').hidden = !chosen || isClosed;
@@ -159,11 +176,7 @@ export function drawDraft() {
   $('#drop-context').setAttribute('aria-label', edits ? t('Cancel the edit') : t('Cancel the reply'));
 }
 
-line.addEventListener('beforeinput', ({ inputType, data }) => {
-  // Some keyboards insert their clipboard like typed text.
-  const isPaste = /^insertFrom(Paste|Drop)/.test(inputType) || (!!data && data.length > 1 && data.includes('\n'));
-  if (line.selectionStart === 0) draftOf(view.chat).isPasted = isPaste;
-});
+line.placeholder = t('Message');
 line.oninput = () => setDraft(view.chat, line.value);
 $('#drop-context').onclick = () => setContext({});
 completeMentions(() => {
@@ -176,5 +189,7 @@ function whyClosed(chat) {
   const present = conversationOf(chat)?.continues_in;
   if (present && !conversationOf(chat)?.latest) return t('These messages are now in your conversation with {name}.', { name: titled(present) });
   if (present) return t('These messages came before you accepted the new key. To reply, open your conversation with {name}.', { name: titled(present) });
+  const why = personOf(chat.slice(1))?.why_waiting;
+  if (chat.startsWith('@') && why) return sentence(why);
   return groupOf(chat) ? t('You were removed from this group. Its messages stay here.') : t('You are no longer in this group. Its messages stay here.');
 }

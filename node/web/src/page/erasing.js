@@ -1,17 +1,18 @@
 // Deletes a conversation for the user alone. Also drops what this browser has kept of it, or of a message that is deleted.
 
-import { setAttachments } from './attachments.js';
+import { attachmentsOf, detach } from './attachments.js';
 import { closeNotification } from './attention.js';
 import { dropCopies } from './copies.js';
 import { draftOf, dropDraft, setContext } from './drafts.js';
+import { release } from './file-store.js';
 import { stopForwarding } from './forwarding.js';
 import { sentences, t } from './language.js';
 import { OFFLINE, isConnected } from './link.js';
 import { recall, remember } from './memory.js';
 import { titled } from './names.js';
-import { discardAll } from './outbox.js';
 import { conversationOf, forgetWindow, isFormer, isGroup, me } from './scene.js';
 import { searchAgain } from './search.js';
+import { outbox } from './sending.js';
 import { confirmFirst, report, run } from './sheet.js';
 import { showList, shut, view } from './view.js';
 
@@ -32,7 +33,8 @@ export function askToErase(chat) {
   confirmFirst({ title: t('Delete this conversation?'), text, yes: t('Delete') }, () => {
     // What waits here must not leave after the deletion, nor be lost without it.
     if (!isConnected()) return report(OFFLINE);
-    discardAll(chat);
+    // The last one goes first, or it would leave once nothing holds it up.
+    for (const { id } of outbox.entries.filter((entry) => entry.chat === chat).reverse()) outbox.discard(id)?.files.forEach(release);
     run(`!erase ${chat}`);
   });
 }
@@ -65,7 +67,7 @@ export function erased(event) {
   // Another computer may have done that long ago. What the user has got or begun to write since then stays.
   if (event.elsewhere) return;
   dropDraft(chat);
-  setAttachments(chat, []);
+  for (const file of attachmentsOf(chat)) detach(chat, file);
   if (chat === view.chat && goesOn(chat)) return;
   forgetWindow(chat);
   if (recall('last') === chat) remember('last', '');

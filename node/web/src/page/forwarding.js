@@ -3,7 +3,7 @@
 import { attach } from './attachments.js';
 import { COPYABLE_MAX, copies, isReceived, obtain, withContent } from './copies.js';
 import { $, make } from './dom.js';
-import { draftOf, setContext, setDraft } from './drafts.js';
+import { draftOf, inLines, setContext, setDraft } from './drafts.js';
 import { t } from './language.js';
 import { faceOf, titleOf } from './names.js';
 import { close, notice } from './notices.js';
@@ -47,9 +47,7 @@ function choose(from, { key, text, file }, content) {
   const to = (chat) => {
     open(chat);
     if (draftOf(chat).edits) setContext({});
-    setDraft(chat, [draftOf(chat).text, file ? file.caption : text].filter(Boolean).join('\n'));
-    // Another person's text must not run as a command.
-    draftOf(chat).isForwarded = true;
+    setDraft(chat, inLines(draftOf(chat).text, file ? file.caption : text));
     if (file && content) attach([new File([content], file.name)], { shape: file.shape ?? undefined, preview: previewText(key) });
   };
   /** @param {string} chat */

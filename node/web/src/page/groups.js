@@ -4,7 +4,6 @@ import { $, make } from './dom.js';
 import { t } from './language.js';
 import { ask, query } from './link.js';
 import { titleOf } from './names.js';
-import { close } from './notices.js';
 import { groupOf } from './scene.js';
 import { closeSheet, drawSheet, form, heading, labelled, paragraph, report, run, showSheet } from './sheet.js';
 import { open } from './view.js';
@@ -34,11 +33,8 @@ async function enter(fields) {
   open(`#${group}`);
 }
 
-/** @param {string} code */
-export async function acceptInvitation(code) {
-  close(({ kind }) => kind === 'invitation');
-  await enter({ join: code }).catch(report);
-}
+/** @param {string} code Returns whether the node has taken it. */
+export const acceptInvitation = (code) => enter({ join: code }).then(() => true, report);
 
 export function askForNewGroup() {
   showSheet(t('New group'), () => [['form', newGroupForm]]);

@@ -42,6 +42,7 @@ function readersOf(chat) {
   if (!isGroup(chat)) {
     const user = chat.slice(1);
     if (personOf(user)?.is_blocked) return listed([t('private'), t('blocked')]);
+    if (personOf(user)?.is_former_visitor) return listed([t('private'), t('no longer a visitor')]);
     if (isFormer(chat)) return listed([t('private'), t('from before you accepted this key')]);
     if (isDoubtful(user)) return listed([t('private'), t('may not be the person you know')]);
     return listed([t('private'), reach(personOf(user), false), visitorMark(user)]);

@@ -2,6 +2,7 @@
 
 import { make } from './dom.js';
 import { keepCodeForInstalledPage } from './secrets.js';
+import { read, write } from './storage.js';
 
 /** The page's scripts are in a directory that is named after their version. */
 const VERSION = new URL(import.meta.url).pathname.split('/').slice(-2)[0];
@@ -26,14 +27,9 @@ async function register() {
  */
 export function followVersion(version) {
   if (!version || version === VERSION) return false;
-  try {
-    // A cache on the way may insist on the old page.
-    if (sessionStorage.getItem(RELOADED_FOR) === `${VERSION} ${version}`) return false;
-    sessionStorage.setItem(RELOADED_FOR, `${VERSION} ${version}`);
-  } catch {
-    // Without a storage, a reload would lose the drafts.
-    return false;
-  }
+  // A cache on the way may insist on the old page. And without a storage, a reload would lose the drafts.
+  const step = [VERSION, version].join(' ');
+  if (read(RELOADED_FOR, 'sessionStorage') === step || !write(RELOADED_FOR, step, 'sessionStorage')) return false;
   location.reload();
   return true;
 }

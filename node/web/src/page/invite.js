@@ -11,6 +11,8 @@ import { action, closeSheet, command, drawSheet, explained, heading, paragraph, 
 /** @import { Item } from './sheet.js' */
 /** @typedef {{ url: string | null, qr?: string[] | null, group?: string }} Entrance */
 
+/** Whether the link is on, and the groups whose codes are. */
+export const entrances = { linked: false, doors: /** @type {string[]} */ ([]) };
 /** @type {Set<string>} The visitors whose personal codes this page has shown, until those are used. */
 const awaited = new Set();
 
@@ -88,8 +90,12 @@ export function showInvitation(text, chat) {
     Boolean(chat) && heading(t('Friends without Decury')),
     Boolean(chat) && paragraph(t('People in your network scan a code and join through this computer. They install nothing.'), 'soft'),
     Boolean(chat) && action(t('Phones and browsers'), () => command('!visitors on', chat).then((answer) => answer && showVisitors(answer))),
+    entrances.doors.includes(chat.slice(1)) && switchedOn(t('The code is on.'), `!visitors off ${chat}`),
   ]);
 }
+
+/** @type {(words: string, line: string) => Item} */
+export const switchedOn = (words, line) => [words, () => make('div', { class: 'row' }, make('p', {}, words), make('button', { onclick: () => run(line) }, t('Turn off')))];
 
 /**
  * Shows the answer to `!visitors`.

@@ -1,7 +1,7 @@
 // The keyboard. It reaches everything that the mouse does, from anywhere, and begins at what the user sees.
 
 import { $ } from './dom.js';
-import { setContext, setDraft } from './drafts.js';
+import { setContext } from './drafts.js';
 import { closePicker } from './emoji.js';
 import { close } from './notices.js';
 import { isField } from './pasting.js';
@@ -28,8 +28,7 @@ function action({ key, altKey, shiftKey, target }) {
   if (key === 'Escape') return escape;
   if (step && altKey) return () => switchConversation(step);
   if ($('#picker').contains(target)) return null;
-  if (key === '/' && target === search && !search.value) return writeSlash;
-  if (key === '/' && !(isField(target) && target.value)) return beginSearch;
+  if (key === '/' && !isField(target)) return beginSearch;
   if (key === 'Enter' && target === search) return () => stepInList(1);
   if (step && (target === search || $('#lists').contains(target))) return () => stepInList(step);
   if (PAGES[key] && log.clientHeight && !shiftKey) return () => log.scrollBy(0, PAGES[key] * log.clientHeight);
@@ -60,14 +59,6 @@ function escape() {
 function leaveSearch() {
   endSearch();
   draw();
-  line.focus();
-}
-
-/** A second slash begins a command or a path in the line. */
-function writeSlash() {
-  if (!view.chat) return;
-  if (!canWrite()) open(view.chat);
-  setDraft(view.chat, `${line.value}/`);
   line.focus();
 }
 

@@ -70,3 +70,18 @@ addEventListener('popstate', () => {
   if (closeTop) closeTop();
   else history.back();
 });
+
+/** @type {Element | null} What the first click of a double click has hit. */
+let pressed = null;
+// The second click must not press what the first one has brought under the pointer.
+for (const name of /** @type {const} */ (['click', 'dblclick'])) {
+  addEventListener(name, (event) => {
+    const control = event.target instanceof Element ? event.target.closest('button, a, label, summary') : null;
+    if (event.detail === 1) pressed = control;
+    // Quick taps are usually meant.
+    const isTap = event instanceof PointerEvent && event.pointerType === 'touch';
+    if (event.detail !== 2 || isTap || control === pressed) return;
+    event.preventDefault();
+    event.stopPropagation();
+  }, true);
+}

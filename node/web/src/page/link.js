@@ -4,9 +4,9 @@
 import { FetchSocket } from './fetch-socket.js';
 import { language, t } from './language.js';
 import { BY_KEY, introduction, keepRun, noteOwner, proof, register } from './owner.js';
-import { forgetSecret, hasVisitEnded, isScanned, keepSecret, nextSecret, noteVisits, replaceCode, secretFor } from './secrets.js';
+import { forgetSecret, forgetVisit, hasVisitEnded, isScanned, keepSecret, nextSecret, noteVisits, replaceCode, secretFor } from './secrets.js';
 
-/** @typedef {{ code?: string, text: string, page_text?: string, typed_text?: string }} Failure */
+/** @typedef {{ code?: string, text: string, page_text?: string, typed_text?: string, file?: string }} Failure */
 /** @typedef {any} NodeEvent An event of docs/reference/socket.md. */
 /** @typedef {{ knock: string } | { secret: string }} Knock A new person's name, or the secret of a visitor of another group. */
 /** @typedef {'refused' | 'denied' | 'elsewhere'} End Why no further attempt follows. */
@@ -43,9 +43,8 @@ const DOUBTED_MS = 4000;
 const OFFLINE_MS = 3000;
 export const OFFLINE = { code: 'offline', text: t('There is no connection to Decury, so this was not done. Try again when it is back.') };
 const BROKEN = { code: 'unsure', text: t('The connection to Decury broke, so this may not have been done. Check when it is back.') };
-/** The node closes the socket for a longer message, or for many more lines in a second. */
+/** The node closes the socket for a longer message. */
 const MESSAGE_MAX = 262144;
-const LINES_PER_SECOND = 400;
 
 /** @type {Line[]} */
 const unsent = [];
@@ -69,7 +68,6 @@ let knocking;
 let isIn = false;
 let lineCount = 0;
 let mark = 0;
-let second = { began: 0, lines: 0 };
 let heardAt = 0;
 let lostAt = 0;
 let deadline = Infinity;
@@ -164,6 +162,7 @@ function receive(event) {
       return takeSecret(event.secret);
     case 'denied':
       forgetSecret(secret);
+      if (isIn) forgetVisit();
       return drop('denied');
     case 'door': {
       door = event.group;
@@ -321,10 +320,8 @@ export function tell(message) {
 export const request = (timeline) => tell({ timeline });
 
 function flush() {
-  if (performance.now() - second.began >= 1000) second = { began: performance.now(), lines: 0 };
-  while (isIn && second.lines < LINES_PER_SECOND) {
-    const line = unsent.shift();
-    if (!line) return;
+  if (!isIn) return;
+  for (const line of unsent.splice(0)) {
     const message = JSON.stringify({ id: line.id, mark: line.mark, line: line.line });
     if (line.mark === undefined) {
       line.mark = mark;
@@ -332,7 +329,6 @@ function flush() {
     }
     unanswered.set(++lineCount, line);
     socket?.send(message);
-    if (++second.lines === LINES_PER_SECOND) setTimeout(flush, 1010);
   }
 }
 
@@ -353,10 +349,11 @@ export function submit(line) {
 /**
  * Sends a line as a script would, or the fields of a form, and returns the first event that answers it. An `error` is thrown.
  * @param {string | object} line
+ * @param {Line['understood']} [understood]
  * @returns {Promise<NodeEvent>}
  */
-export const ask = (line) => new Promise((resolve, reject) => {
-  submit({ id: newId(), line: typeof line === 'string' ? line : JSON.stringify(line), isRequest: true, resolve, reject });
+export const ask = (line, understood) => new Promise((resolve, reject) => {
+  submit({ id: newId(), line: typeof line === 'string' ? line : JSON.stringify(line), isRequest: true, understood, resolve, reject });
 });
 
 /**

@@ -5,13 +5,14 @@ import { $, make, setText, update } from './dom.js';
 import { welcome } from './header.js';
 import { sentence, t, tn } from './language.js';
 import { isConnected } from './link.js';
-import { albumRow, messageRow, waitingRow } from './message.js';
+import { albumRow, messageRow } from './message.js';
 import { pastOfPicked } from './order.js';
-import { waiting } from './outbox.js';
 import { drawReading } from './reading.js';
 import { groupOf, isGroup, look, me, position, shown } from './scene.js';
+import { outbox } from './sending.js';
 import { formatted } from './times.js';
 import { changed, view } from './view.js';
+import { waitingRow } from './waiting.js';
 
 /** @import { Item as TimelineItem } from 'timeline' */
 /** @import { Place } from './message.js' */
@@ -159,7 +160,7 @@ function drawHeld() {
 
 function content() {
   const { window, items = [] } = shown() ?? {};
-  const unsent = !window || window.has_end ? waiting(view.chat, items) : [];
+  const unsent = !window || window.has_end ? outbox.waiting(view.chat, items) : [];
   const isEmpty = window?.has_start && window.has_end && !unsent.length && items.every(({ content }) => content.kind !== 'message');
   const rows = [...itemRows(items), ...unsent.map(waitingRow)];
   return isEmpty || !view.chat ? [...rows, welcome()] : rows;

@@ -1,38 +1,39 @@
 // Starts the page: passes on what the node says, and draws after each change.
 
-import { drawAttachments, loadAttachments } from './attachments.js';
+import { drawAttachments } from './attachments.js';
 import { offerNotifications } from './attention.js';
 import { hideDoor, isAwaitingNode, showDenied, showDoor, showElsewhere, showKnocked, showRefusal, showRefused } from './door.js';
 import { drawDraft, typedElsewhere } from './drafts.js';
 import { unsent } from './erasing.js';
+import { forget, forgetEnded, leave, takeEndOfVisit } from './forgetting.js';
 import { drawHeader } from './header.js';
 import { drawIcons } from './icons.js';
 import { followVersion } from './installation.js';
-import { personalCodeUsed } from './invite.js';
+import { entrances, personalCodeUsed } from './invite.js';
 import './keys.js';
 import { sentences, t } from './language.js';
 import './layers.js';
 import { connect, isBlocked, query } from './link.js';
 import { drawLog } from './log.js';
-import { recall, rememberFor } from './memory.js';
+import { recall, remember, rememberFor } from './memory.js';
 import { named, titled } from './names.js';
-import { announce, askAboutInvitation, closeAll, closeReadNotifications, explain, showPassing, showStanding } from './news.js';
+import { announce, closeAll, closeReadNotifications, explain, showPassing, showStanding } from './news.js';
 import { close, notice } from './notices.js';
 import { drawOrder } from './order.js';
-import { openOutbox } from './outbox.js';
 import './pasting.js';
 import { drawPlayer } from './player.js';
 import { drawPreviews, takePreviews } from './previews.js';
 import { apply, confirmAfter, groupOf, hasScene, isGroup, knockedHere, me, scene, subscribe } from './scene.js';
 import { drawSearch } from './search.js';
-import { hadVisit, isScanned, keepCodeForInstalledPage, scannedGroup } from './secrets.js';
+import { hadVisit, isScanned, keepCodeForInstalledPage, noteTenant, scannedGroup } from './secrets.js';
+import { openOutbox } from './sending.js';
 import { applyTheme, backups } from './settings.js';
 import { drawSheet, report } from './sheet.js';
 import { byTime, drawSidebar } from './sidebar.js';
 import { changed, draw, narrow, open, shut, view } from './view.js';
 import { drawViewer } from './viewer.js';
 import { drawRecording } from './voice.js';
-import { answered, cancelled, refused, understood } from './writing.js';
+import { drawHeld, refused } from './writing.js';
 
 const CHOOSE = t('Choose a conversation, or join a group.');
 const NO_STORAGE = t('The browser stores nothing for this page, perhaps because cookies are blocked. Drafts and waiting messages are lost when it closes.');
@@ -64,17 +65,19 @@ const INSIDE = {
   // A phone on a thin link never needs these.
   welcome: async (event) => (await import('./welcome.js')).showWelcome(event),
   digits: async (event) => (await import('./welcome.js')).showDigits(event),
-  ready({ user, local, visitor, visitors = [], visits, page, self_signed: isSelfSigned }) {
+  ready({ user, local, visitor, visitors = [], visits, page, fingerprint, linked, doors, self_signed: isSelfSigned }) {
     if (followVersion(page)) return;
     // A visitor who comes again is another user, and a restored backup has other messages.
     if (me.user && (me.user !== user || isAwaitingNode)) return location.reload();
+    if (visitor || isScanned) noteTenant(user, visitor && fingerprint, forget);
+    INSIDE.entrances({ linked, doors });
     Object.assign(me, { user, host: visitor?.host ?? '', isLocal: local ?? me.isLocal, isSelfSigned });
     for (const admitted of visitors) knockedHere.add(admitted.user);
     visited = visitor ? `#${scannedGroup() ?? visitor.group}` : '';
     rememberFor(user, { changed: changedElsewhere, refused: () => explain(NO_STORAGE) });
     applyTheme();
     hideDoor();
-    openOutbox(user, { changed, understood, answered, refused, cancelled });
+    openOutbox(user, refused);
     if (visits && isGroup(view.chat) && !visits.includes(view.chat.slice(1))) shut({ title: t('Your visit to {group} has ended', { group: titled(view.chat) }), text: CHOOSE });
     subscribe();
     offerNotifications();
@@ -108,7 +111,10 @@ const INSIDE = {
     else if (!isAwaitingNode) notice({ kind: 'link', stays: true, user: me.user, title: t('Decury has ended.'), text });
   },
   notification: announce,
-  private: askAboutInvitation,
+  entrances({ linked, doors = [] }) {
+    Object.assign(entrances, { linked, doors });
+    changed();
+  },
   unsent,
   notice(event) {
     noteKnock(event);
@@ -146,7 +152,9 @@ function showEnded(title, chat = view.chat) {
 
 /** Returns the conversation that opens by itself, if any. */
 function firstChat() {
-  const last = recall('last') ?? '';
+  // A visitor who is new in a group wants to see that.
+  const last = visited && visited !== recall('visited') ? visited : recall('last') ?? '';
+  if (visited) remember('visited', visited);
   if (last.startsWith('@') || (!visited && groupOf(last))) return last;
   // On a phone, the list is a better start than any conversation.
   if (visited || narrow.matches) return visited;
@@ -158,12 +166,12 @@ function changedElsewhere(name) {
   const [what, chat] = name.split(' ');
   if (what === 'theme') applyTheme();
   if (what === 'draft' || what === 'context') typedElsewhere(chat);
-  if (what === 'attached') loadAttachments(chat);
   if (what === 'notifies') offerNotifications();
   changed();
 }
 
 function connected() {
+  forgetEnded();
   failures = 0;
   advised = '';
   hasEnded = false;
@@ -183,6 +191,8 @@ function closed(end, reason) {
   else if (end === 'elsewhere') showElsewhere(() => connect());
   else if (isScanned && hadVisit) showDenied(true);
   else showRefused();
+  if (end !== 'elsewhere' && me.user && (me.host || isScanned)) leave(me.user, Boolean(me.host));
+  else forgetEnded();
 }
 
 /** @typedef {Pick<import('./notices.js').Notice, 'text' | 'choices'>} Advice */
@@ -219,7 +229,8 @@ function absenceInWords() {
 addEventListener('draw', () => {
   if (!hasScene() || classList.contains('outside')) return;
   // A newcomer has nothing to choose from, but may go to the list for its people and the settings.
-  if (!view.chat && !view.reason && scene.conversations.length + scene.nearby.length > 0) classList.add('list');
+  const hasChoice = scene.nearby.length > 0 || scene.conversations.some(({ group }) => group?.membership !== 'joining');
+  if (!view.chat && !view.reason && hasChoice) classList.add('list');
   drawOrder();
   drawSidebar();
   drawSearch();
@@ -227,6 +238,7 @@ addEventListener('draw', () => {
   drawHeader();
   drawDraft();
   drawAttachments();
+  drawHeld();
   drawRecording();
   drawViewer();
   // The log comes last, because it gets the room that is left.
@@ -242,12 +254,15 @@ addEventListener('hashchange', () => location.reload());
 setInterval(changed, 10_000);
 
 drawIcons();
-connect({
-  event: (event) => INSIDE[event.event]?.(event),
-  outside(event) {
-    connected();
-    OUTSIDE[event.event]?.(event);
-  },
-  open: connected,
-  closed,
-});
+if (takeEndOfVisit()) showDenied(true);
+else {
+  connect({
+    event: (event) => INSIDE[event.event]?.(event),
+    outside(event) {
+      connected();
+      OUTSIDE[event.event]?.(event);
+    },
+    open: connected,
+    closed,
+  });
+}

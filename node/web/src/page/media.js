@@ -20,7 +20,7 @@ const TYPES = new Map(Object.entries({
  * A video that the node's cache has anyway shows its first picture.
  */
 const SIZES = {
-  image: { shown: 20e6, small: 8e6 },
+  image: { shown: 256e6, small: 8e6 },
   video: { shown: 256e6, small: 8e6 },
   audio: { shown: 256e6, small: 2e6 },
 };
@@ -44,6 +44,9 @@ const FIRST_PICTURE = 0.001;
 const TRACKS_BYTES = 1e6;
 /** How MP4 and WebM mark a track with pictures. */
 const PICTURE_TRACK = /hdlr.{8}vide|V_(VP[89]|AV1|MPEG|THEORA)/s;
+
+/** @param {Kind | undefined} kind Chromium fails at any seek in a sound that Firefox has recorded, and `metadata` makes it seek. */
+export const preloadOf = (kind) => (kind === 'audio' ? 'auto' : 'metadata');
 
 /** @param {string} name */
 export const typeOf = (name) => TYPES.get(name.match(/\.(\w+)$/)?.[1].toLowerCase() ?? '');
@@ -116,7 +119,7 @@ export async function measure(file) {
   const kind = kindByName(file.name);
   if (!kind || (kind === 'image' && file.size > DECODED_MAX)) return {};
   const src = URL.createObjectURL(new Blob([file], { type: typeOf(file.name) }));
-  const element = kind === 'image' ? make('img', { src }) : make(kind, { preload: 'metadata', playsinline: '', src });
+  const element = kind === 'image' ? make('img', { src }) : make(kind, { preload: preloadOf(kind), playsinline: '', src });
   /** @type {(event: string) => Promise<boolean>} */
   const happens = (event) => new Promise((resolve) => {
     element.addEventListener(event, () => resolve(true));
@@ -160,25 +163,11 @@ const sight = new IntersectionObserver((entries) => {
   }
 });
 
-/**
- * Reports `measured` once a player knows its duration. Firefox writes none, and a player then learns it only by going to the end.
- * @param {HTMLAudioElement} player
- */
-async function findDuration(player) {
-  if (!player.duration || player.duration === Infinity) {
-    player.currentTime = MILLIS_MAX / 1000;
-    await new Promise((resolve) => player.addEventListener('seeked', resolve, { once: true }));
-    player.currentTime = 0;
-  }
-  player.dispatchEvent(new Event('measured'));
-}
-
 /** @type {(element: HTMLImageElement | HTMLMediaElement, content: Blob) => void} */
 export function load(element, content) {
   const url = URL.createObjectURL(content);
   if (!(element instanceof HTMLVideoElement)) {
     element.src = url;
-    if (element instanceof HTMLAudioElement) element.addEventListener('loadedmetadata', () => findDuration(element), { once: true });
     return;
   }
   videos.set(element, { url, time: FIRST_PICTURE });

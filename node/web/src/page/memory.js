@@ -1,18 +1,20 @@
 // What the browser remembers for a user, and shares between tabs. Each fact is an item of its own, so that no tab
 // overwrites the news of another one.
 
+import { read, write } from './storage.js';
+
 /**
  * @typedef {{
- *   notifies: boolean, browser: string, showsOrder: boolean, theme: string, last: string,
+ *   notifies: boolean, browser: string, showsOrder: boolean, theme: string, last: string, visited: string,
  *   [draft: `draft ${string}`]: string, [context: `context ${string}`]: import('./drafts.js').SavedContext,
- *   [version: `attached ${string}`]: string, [title: `title ${string}`]: string,
+ *   [files: `attached ${string}`]: import('./file-store.js').Attachment[] | string, [title: `title ${string}`]: string,
+ *   [held: `held ${string}`]: import('./writing.js').Held[],
  * }} Facts
  */
 
-/** Facts that the browser has refused to store. They last until the page closes. */
-const unsaved = new Map();
 let prefix = '';
 let onRefused = () => {};
+let isRefused = false;
 
 /**
  * Selects the user.
@@ -30,16 +32,7 @@ export function rememberFor(user, { changed, refused }) {
   delete settings.seen;
   Object.entries(drafts ?? {}).forEach(([key, text]) => remember(`draft ${key}`, text));
   Object.entries(settings).forEach(([name, value]) => remember(name, value));
-  if (!unsaved.size) localStorage.removeItem(prefix);
-}
-
-/** @param {string} item */
-function read(item) {
-  try {
-    return JSON.parse(localStorage.getItem(item) ?? 'null') ?? undefined;
-  } catch {
-    return undefined;
-  }
+  if (!isRefused) write(prefix, undefined);
 }
 
 /**
@@ -47,18 +40,14 @@ function read(item) {
  * @param {Name} name
  * @returns {Facts[Name] | undefined}
  */
-export const recall = (name) => (unsaved.has(name) ? unsaved.get(name) : read(`${prefix} ${name}`));
+export const recall = (name) => read(`${prefix} ${name}`);
 
 /**
  * @param {string} name
  * @param {unknown} value
  */
 export function remember(name, value) {
-  try {
-    localStorage.setItem(`${prefix} ${name}`, JSON.stringify(value ?? null));
-    unsaved.delete(name);
-  } catch {
-    if (!unsaved.size) onRefused();
-    unsaved.set(name, value);
-  }
+  if (write(`${prefix} ${name}`, value) || isRefused) return;
+  isRefused = true;
+  onRefused();
 }

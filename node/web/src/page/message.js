@@ -5,25 +5,21 @@ import { changesOf } from './changes.js';
 import { shownAs } from './copies.js';
 import { $, make, setText, update } from './dom.js';
 import { setContext, standIn } from './drafts.js';
-import { fileParts, progressBar, receiversOfPicture, savedAt } from './files.js';
+import { fileParts, receiversOfPicture, savedAt } from './files.js';
 import { acceptInvitation } from './groups.js';
 import { icon } from './icons.js';
 import { joined, size, t } from './language.js';
-import { isConnected } from './link.js';
 import { markup } from './markup.js';
 import { duration, frameStyle, hasPreview, isVoice } from './media.js';
 import { avatar, hue, nameOf, named, visitorMark } from './names.js';
-import { discard, resend } from './outbox.js';
 import { previewOf } from './previews.js';
 import { choicesFor, reactionsTo, shortcutsFor } from './responses.js';
 import { findMessage, groupOf, isFormer, isGroup, me, personOf } from './scene.js';
-import { action, paragraph } from './sheet.js';
 import { timeOfDay } from './times.js';
 import { open, pick, seek, view } from './view.js';
 import { direction, isolated, listed } from './words.js';
 
 /** @import { Delivery, File, Flag, Quote, Receipt } from 'timeline' */
-/** @import { Entry } from './outbox.js' */
 /** @import { KeyedMessage } from './scene.js' */
 /** @import { Item, MaybeItem } from './sheet.js' */
 
@@ -66,7 +62,7 @@ const LARGE_EMOJI_MAX = 3;
  */
 
 /** @type {(glyph: string, title: string) => Element} */
-const mark = (glyph, title) => make('span', { class: glyph, role: 'img', title, 'aria-label': title }, icon(glyph));
+export const mark = (glyph, title) => make('span', { class: glyph, role: 'img', title, 'aria-label': title }, icon(glyph));
 
 /** @param {string} text */
 const isOnlyEmoji = (text) => text.length < 100 && (text.match(EMOJI)?.length ?? Infinity) <= LARGE_EMOJI_MAX && !text.replace(EMOJI, '').trim();
@@ -288,29 +284,4 @@ function question() {
   if (!first) return undefined;
   const { text, choices = [] } = advise(first);
   return make('div', {}, make('p', { class: 'soft' }, text), make('div', { class: 'choices' }, ...choices.map(([words, onclick]) => make('button', { onclick }, words))));
-}
-
-/**
- * Returns the row of a line or a file that the node does not have yet.
- * @type {(entry: Entry) => Item}
- */
-export function waitingRow({ id, text: typed, how, file, state }) {
-  const text = file && isVoice({ name: typed, shape: how.shape }) ? t('Voice message') : typed;
-  const isUnsure = state === 'unsure';
-  const isStuck = isUnsure || !isConnected();
-  const why = isUnsure ? t('Decury may not have sent this; perhaps it has restarted.') : t('Waiting for the connection');
-  const create = () => make('div', { class: 'msg own sending' }, make(
-    'div',
-    { class: file || isStuck ? 'body bubble stacked' : 'body bubble' },
-    make('div', { class: 'text', dir: direction(text) }, text),
-    make('div', { class: 'file', 'aria-live': 'off' }),
-    how.caption && make('div', { class: 'text caption', dir: direction(how.caption) }, how.caption),
-    make('small', { class: 'meta mark' }, isUnsure ? mark('failed', t('Not confirmed')) : mark('waiting', t('Sending'))),
-  ));
-  return [`waiting ${id} ${isStuck} ${isUnsure}`, create, (element) => update($('.file', element), [
-    file && !isUnsure && progressBar(text, file.done, file.bytes),
-    isStuck && paragraph(why),
-    isUnsure && action(t('Send again'), () => resend(id)),
-    (file || isStuck) && state !== 'sending' && action(isUnsure ? t('Discard') : t('Cancel'), () => discard(id)),
-  ])];
 }

@@ -9,7 +9,7 @@ import { t } from './language.js';
 import { query } from './link.js';
 import { named } from './names.js';
 import { close, hide, notice } from './notices.js';
-import { conversationOf, me, personOf, scene } from './scene.js';
+import { isGroup, me, scene } from './scene.js';
 
 /** @import { Conversation, Standing } from 'timeline' */
 /** @import { Notice } from './notices.js' */
@@ -43,7 +43,9 @@ export function showStanding() {
     notice(one);
     if (awaitsUser(one) && scene.alerts !== 'off') notify({ title: one.title ?? 'Decury', body: one.text, key: `${one.kind} ${one.user}` }).then(explain);
   }
-  known = new Set([...all.map(({ state }) => state), ...scene.conversations.map(stageOf)]);
+  const invited = invitations();
+  invited.filter(({ state }) => !known.has(state)).forEach(notice);
+  known = new Set([...[...all, ...invited].map(({ state }) => state), ...scene.conversations.map(stageOf)]);
   close(({ state }) => state !== undefined && !known.has(state));
   // Above a private conversation, a question about someone else would seem to mean the person there.
   const chat = scene.window?.position.chat ?? '';
@@ -88,20 +90,23 @@ export function closeReadNotifications() {
   }
 }
 
-/**
- * Asks about an invitation that has just come. Its message keeps the question for later.
- * @param {{ from: string, id: string, display_name?: string, invitation?: { name: string, code: string } }} event
- */
-export function askAboutInvitation({ from, id, display_name: name, invitation }) {
-  if (!invitation || from === me.user || me.host) return;
-  // The question about an unknown key comes first.
-  if (isDoubtful(from)) return;
-  const join = () => {
-    // Earlier messages of this person must stay unread.
-    if (conversationOf(`@${from}`)?.unread.count === 1) query({ read: id, in: `@${from}` });
-    acceptInvitation(invitation.code);
-  };
-  const choices = [[t('Join'), join], [t('Not now'), () => {}]];
-  const text = t('{name} invites you to {group}.', { name: name && !personOf(from) ? name : named(from), group: invitation.name });
-  notice({ kind: 'invitation', stays: true, user: from, text, choices });
+/** @returns {Notice[]} One question for each group to which the user has an unread invitation. */
+function invitations() {
+  const all = new Map();
+  for (const { chat, unread, invitations: open } of scene.conversations) {
+    const from = chat.slice(1);
+    // The question about an unknown key comes first.
+    if (me.host || isGroup(chat) || isDoubtful(from)) continue;
+    for (const [key, { name, code }] of open) {
+      const join = () => {
+        // Earlier messages of this person must stay unread.
+        if (unread.count === 1) query({ read: key, in: chat });
+        acceptInvitation(code);
+      };
+      const choices = [[t('Join'), join], [t('Not now'), () => {}]];
+      const text = t('{name} invites you to {group}.', { name: named(from), group: name });
+      all.set(text, { kind: 'invitation', state: `${key} ${text}`, stays: true, user: from, text, choices });
+    }
+  }
+  return [...all.values()];
 }

@@ -1,350 +1,370 @@
-// What the user has typed, attached or done to a message, until the node has answered it.
+// What the user has written, attached or done to a message, until the node has answered it.
 //
-// A tab that connects sends the entries of all tabs, the oldest first, and the node executes each id once. So tabs need no
-// lock, which browsers offer only over HTTPS. After a line that may be a join, the next one waits until the node has
-// understood it. Files have a queue of their own.
+// Each conversation has one queue, and each Enter adds one entry. All tabs share them through the store. Any number of tabs may
+// send an entry, because the node executes each id once. So they need no lock, which browsers offer only over HTTPS.
+//
+// This module touches nothing but its parts, so a test can run it without a browser.
 
-import { t } from './language.js';
-import { isConnected, newId, submit } from './link.js';
-import { OutboxStore } from './outbox-store.js';
-import { upload } from './transfer.js';
+/** @import { Item } from 'timeline' */
+/** @import { Attachment } from './file-store.js' */
+/** @import { Failure, Line, NodeEvent } from './link.js' */
+/** @import { OutboxStore } from './outbox-store.js' */
 
-/** @import { Item, Shape } from 'timeline' */
-/** @import { Failure, NodeEvent } from './link.js' */
-
-/** @typedef {{ pasted?: boolean, as_text?: boolean, reply_to?: string, caption?: string, shape?: Shape, preview?: string }} How */
-/** @typedef {'text' | 'change' | 'command'} Meaning */
 /** @typedef {{ kind: 'edit' | 'react' | 'unsend', key: string }} Change Of the message with this key. */
+/** @typedef {Attachment & { line: string }} Offer `line` is the id of its upload, and of the line that offers it. */
 
 /**
- * @typedef {object} Entry
+ * `preparing`: its files are being cleaned. `sent`: it stands in for its item, which has not come yet. `unsure`: the node has
+ * restarted without an answer, so the user decides.
+ * @typedef {'preparing' | 'waiting' | 'uploading' | 'sending' | 'sent' | 'unsure'} State
+ */
+
+/**
+ * @typedef {object} Content
+ * @property {string} chat
+ * @property {string} text The message, the caption of the first file, or the new text or emoji of a change.
+ * @property {Attachment[]} [files]
+ * @property {string} [quote] The key of the message that it answers.
+ * @property {Change} [change]
+ * @property {boolean} [isText] Whether the user has said so, whatever it looks like.
+ */
+
+/**
+ * @typedef {object} Progress
  * @property {string} id
  * @property {number} rank Its place in the order.
- * @property {string} chat `#GROUP`, `@USER`, or empty for none.
- * @property {string} text The line, the file's name, or the new text or emoji of a change.
- * @property {How} how
- * @property {{ bytes: number, done: number }} [file]
- * @property {Change} [change]
- * @property {'waiting' | 'sending' | 'unsure'} state `unsure`: the node has restarted without an answer, so the user decides.
- * @property {number} [mark] The node's mark when it first left.
- * @property {Meaning} [as]
+ * @property {string} tab The one in which it was written.
+ * @property {State} state
+ * @property {Offer[]} files Those that the node has not taken yet.
  * @property {string[]} keys Those that its item may have in the timeline.
+ * @property {number} [mark] The node's mark when its present line first left.
+ * @property {boolean} [isUrgent] Whether it may pass files.
+ */
+
+/** @typedef {Omit<Content, 'files'> & Progress} Entry */
+
+/**
+ * What this tab does about an entry.
+ * @typedef {object} Run
+ * @property {AbortController} [task] The one step that is under way.
+ * @property {Map<string, number>} uploaded When the node last had each file whole, on this connection.
+ * @property {number} done The bytes of the present upload.
  */
 
 /**
- * @typedef {object} Handlers
+ * @typedef {object} Parts
+ * @property {Pick<OutboxStore, 'all' | 'get' | 'put' | 'remove'>} store
+ * @property {string} tab It outlasts a reload.
+ * @property {() => boolean} isConnected
+ * @property {() => string} newId
+ * @property {(line: Line) => void} submit
+ * @property {(file: Attachment) => Promise<Partial<Attachment>>} prepare
+ * @property {(file: Offer, progress: (done: number) => void, signal: AbortSignal) => Promise<void>} upload
+ * @property {(file: Offer) => void} dropUpload
  * @property {() => void} changed
- * @property {(entry: Entry, as: Meaning) => void} understood
- * @property {(entry: Entry, answer: NodeEvent) => void} answered
- * @property {(entry: Entry, error: Failure, followers: Entry[]) => void} refused `followers` are the lines that have waited for a join.
- * @property {(entry: Entry) => void} cancelled
+ * @property {(file: Offer, answer: NodeEvent) => void} offered
+ * @property {(entry: Entry, error: Failure, canRun: boolean) => void} refused
  */
 
-/** The longest time for which a sent line stands in for its item. */
+/** An entry with more bytes holds up no other one, and a larger file is not copied. */
+export const LARGE = 64 << 20;
+/** The files of an entry that are uploaded ahead. The node takes 100, and a large entry may upload beside a small one. */
+const AHEAD_MAX = 40;
+/** The node deletes an upload that rests for half an hour. */
+const UPLOAD_LASTS_MS = 20 * 60_000;
+/** The longest time for which a sent text stands in for its item. */
 const HANDOVER_MS = 5000;
-/** A change shows after this time. Most are done sooner, and would only make the log jump. */
-const LATE_MS = 700;
-/** Lines that leave together. They cannot be cancelled, and if the node restarts, the user is asked about each. */
-const IN_FLIGHT_MAX = 8;
-const NO_COPY = { text: t('the page was reloaded before it was sent. Attach it again.') };
+/** Texts that leave together. They cannot be cancelled, and if the node restarts, the user is asked about each. */
+const IN_FLIGHT_MAX = 32;
 
-/** @type {OutboxStore} */
-let store;
-/** @type {Handlers} */
-let handlers;
-/** @type {Entry[]} The entries that this tab shows and sends, in order. */
-let entries = [];
-/** @type {Set<Entry>} Those whose answers this tab waits for. */
-const submitted = new Set();
-/** @type {Set<Entry>} Sent lines whose items have not come yet. */
-const sent = new Set();
-/** @type {Map<Entry, AbortController>} */
-const uploads = new Map();
-/** @type {WeakSet<Entry>} Files that the node has lost between upload and offer. */
-const repeated = new WeakSet();
+/** @param {{ bytes: number }[]} files */
+export const bytesOf = (files) => files.reduce((sum, { bytes }) => sum + bytes, 0);
 
 /** @param {Entry} entry */
-const mayBeCommand = ({ as, file, how, text }) => !as && !file && !how.as_text && /^\s*[!/]/.test(text);
+const isLarge = ({ files }) => bytesOf(files) > LARGE;
 
-/** @param {Entry} entry The node also takes a damaged command for a join, but none without its sign. */
-const mayChangeChat = ({ chat, how, text }) => !chat || (!how.as_text && /[!/>]/.test(text.normalize('NFKC')));
+/** @param {Entry} entry */
+const isText = ({ files, change }) => !files.length && !change;
 
-/**
- * Sends what waits. Call it at each `ready` before subscribing, so that entries learn their keys ahead of the items.
- * @param {string} user
- * @param {Handlers} given
- */
-export function openOutbox(user, given) {
-  handlers = given;
-  if (store?.user !== user) store = new OutboxStore(user, () => advance(!isConnected()));
-  advance(true);
-}
+/** @param {Entry} entry */
+const lineOf = ({ id, files }) => files[0]?.line ?? id;
 
-/**
- * @param {string} chat
- * @param {string} text
- * @param {How} how
- */
-export const post = (chat, text, how = {}) => add({ chat, text, how });
-
-/**
- * @param {string} chat
- * @param {File} file
- * @param {How} how
- */
-export const postFile = (chat, file, how = {}) => add({ chat, text: file.name, how, file: { bytes: file.size, done: 0 } }, file);
-
-/** @type {(chat: string, change: Change, text: string) => void} */
-export function postChange(chat, change, text) {
-  add({ chat, text, how: {}, change, as: 'command' });
-  setTimeout(handlers.changed, LATE_MS + 1);
-}
-
-/** @type {(chat: string, key: string, which?: { isLate?: boolean }) => Entry[]} */
-export function waitingChanges(chat, key, { isLate = false } = {}) {
-  const all = entries.filter((entry) => entry.chat === chat && entry.change?.key === key);
-  return isLate && isConnected() ? all.filter(({ rank }) => Date.now() - rank >= LATE_MS) : all;
-}
-
-/** @type {(entry: Entry) => object} */
-function fieldsOf({ change, text, how }) {
-  if (!change) return { typed: text, ...how };
+/** @param {Entry} entry Returns the form that sends it, or its first file. */
+function formOf({ text, files: [file], quote, change, isText: isMeant }) {
+  const guarded = !isMeant;
+  if (file) return { offer: file.line, caption: text, reply_to: quote, shape: file.shape, preview: file.preview, guarded };
+  if (!change) return { text, reply_to: quote, guarded };
   const { kind, key } = change;
-  return { edit: { edit: key, text }, react: { react: key, emoji: text }, unsend: { unsend: key } }[kind];
+  return { edit: { edit: key, text, guarded }, react: { react: key, emoji: text }, unsend: { unsend: key } }[kind];
 }
 
-/**
- * Returns the messages and files to show after the items of a conversation.
- * @param {string} chat
- * @param {Item[]} items
- */
-export function waiting(chat, items) {
+export class Outbox {
+  /** @type {Entry[]} Those of all tabs, in order. */
+  entries = [];
+  /** @type {Map<string, Run>} Those that this tab sends. */
+  #runs = new Map();
+  #parts;
+
+  /** @param {Parts} parts */
+  constructor(parts) {
+    this.#parts = parts;
+  }
+
+  /** Call this on each new connection before subscribing, so that entries learn their keys ahead of the items. */
+  resume() {
+    // The node may have restarted.
+    for (const run of this.#runs.values()) run.uploaded.clear();
+    this.advance(true);
+  }
+
+  /** @param {Content} content */
+  post({ files = [], ...content }) {
+    const { store, newId, tab } = this.#parts;
+    const id = newId();
+    const rank = Math.max(Date.now(), ...store.all().map((entry) => entry.rank + 1));
+    const offers = files.map((file) => ({ ...file, line: newId() }));
+    store.put({ ...content, id, rank, tab, files: offers, keys: [], state: files.length ? 'preparing' : 'waiting' });
+    this.#runs.set(id, { uploaded: new Map(), done: 0 });
+    this.advance();
+  }
+
+  /**
+   * Gives an entry up and returns it, unless the node may be executing it.
+   * @param {string} id
+   */
+  discard(id) {
+    const entry = this.#parts.store.get(id);
+    if (!entry || entry.state === 'sending' || entry.state === 'sent') return undefined;
+    this.#remove(entry);
+    this.advance();
+    return entry;
+  }
+
+  /** @param {string} id An entry whose fate is unknown. */
+  resend(id) {
+    this.#move(id, ['unsure'], 'waiting', { mark: undefined });
+    this.advance(true);
+  }
+
+  /** @param {Entry} text It passes the files before it, and takes the earlier texts along. */
+  hurry({ chat, rank }) {
+    for (const entry of this.entries.filter((it) => it.chat === chat && it.rank <= rank && isText(it))) {
+      this.#move(entry.id, ['waiting'], 'waiting', { isUrgent: true });
+    }
+    this.advance();
+  }
+
+  /**
+   * Returns the entries to show after the items of a conversation. Another tab's texts are gone too soon for that.
+   * @param {string} chat
+   * @param {Item[]} items
+   */
+  waiting(chat, items) {
+    /** @param {Entry} entry */
+    const hasItem = ({ keys }) => items.some(({ key }) => keys.includes(key));
+    for (const entry of this.entries.filter((it) => it.state === 'sent' && hasItem(it))) this.#parts.store.remove(entry.id);
+    /** @param {Entry} entry */
+    const isShown = (entry) => this.#runs.has(entry.id) || entry.files.length > 0;
+    return this.entries.filter((entry) => entry.chat === chat && !entry.change && isShown(entry) && !hasItem(entry));
+  }
+
+  /** @param {Entry} entry Returns the earlier ones that must leave first. */
+  holdersOf(entry) {
+    if (entry.change) return [];
+    const earlier = this.entries.slice(0, this.entries.indexOf(entry));
+    return earlier.filter((other) => {
+      if (other.chat !== entry.chat || other.change || other.state === 'unsure' || other.state === 'sent') return false;
+      // The node takes the lines of one socket in order, but needs time for an offer.
+      return other.files.length ? !isLarge(other) && !entry.isUrgent : !this.#isAt(other, 'sending');
+    });
+  }
+
+  /** @param {Entry} entry Whether only another tab has its files. */
+  isElsewhere({ tab, state, files }) {
+    return tab !== this.#parts.tab && state !== 'sending' && !files.every(({ isCopied, bytes }) => isCopied ?? bytes <= LARGE);
+  }
+
+  /** @param {Entry} entry Returns how many of its bytes the node has. */
+  doneOf({ id, files }) {
+    const run = this.#runs.get(id);
+    return run ? run.done + bytesOf(files.filter(({ line }) => run.uploaded.has(line))) : 0;
+  }
+
+  /** Takes the next step of each entry that can. Call this when another tab has changed the store. */
+  advance(adoptsAll = !this.#parts.isConnected()) {
+    this.entries = this.#parts.store.all();
+    this.#adopt(adoptsAll);
+    // As in Nagle's algorithm, texts gather until those before have arrived. So a link that has died swallows only one.
+    const isFree = !this.entries.some((entry) => isText(entry) && this.#isAt(entry, 'sending') && !entry.keys.length);
+    let room = isFree ? IN_FLIGHT_MAX : 0;
+    for (const entry of this.entries) {
+      const run = this.#runs.get(entry.id);
+      if (!run || run.task || entry.state === 'unsure' || entry.state === 'sent' || this.isElsewhere(entry)) continue;
+      if (entry.state === 'preparing') {
+        this.#prepare(entry, run);
+        continue;
+      }
+      if (!this.#parts.isConnected() || this.holdersOf(entry).length || (isText(entry) && !room)) continue;
+      if (isText(entry)) room--;
+      /** @param {Offer} file */
+      const isLacking = ({ line }) => Date.now() - (run.uploaded.get(line) ?? 0) > UPLOAD_LASTS_MS;
+      const lacking = entry.state !== 'sending' && entry.files.slice(0, AHEAD_MAX).find(isLacking);
+      if (!lacking) this.#send(entry, run);
+      else if (!this.entries.some((other) => this.#isAt(other, 'uploading') && isLarge(other) === isLarge(entry))) this.#upload(entry, run, lacking);
+    }
+    this.#parts.changed();
+  }
+
+  /**
+   * Lets go of the entries that are gone, and takes over those ahead of this tab's own. Their tab may be closed.
+   * @param {boolean} adoptsAll
+   */
+  #adopt(adoptsAll) {
+    for (const [id, { task }] of this.#runs) {
+      if (this.entries.some((entry) => entry.id === id)) continue;
+      task?.abort();
+      this.#runs.delete(id);
+    }
+    const chats = new Set();
+    for (const { id, chat } of [...this.entries].reverse()) {
+      if (this.#runs.has(id)) chats.add(chat);
+      else if (adoptsAll || chats.has(chat)) this.#runs.set(id, { uploaded: new Map(), done: 0 });
+    }
+  }
+
+  /** @type {(entry: Entry, state: State) => boolean} Whether this tab is at that step of an entry. */
+  #isAt = (entry, state) => entry.state === state && Boolean(this.#runs.get(entry.id)?.task);
+
+  /**
+   * Changes an entry's state, which nothing else does. Another tab may have got further, and it then stays as it is.
+   * @param {string} id
+   * @param {State[]} from
+   * @param {State} state
+   * @param {Partial<Entry>} [fields]
+   */
+  #move(id, from, state, fields) {
+    const entry = this.#parts.store.get(id);
+    if (!entry || !from.includes(entry.state)) return;
+    const moved = { ...entry, ...fields, state };
+    this.#parts.store.put(moved);
+    Object.assign(this.entries.find((it) => it.id === id) ?? {}, moved);
+  }
+
   /** @param {Entry} entry */
-  const isItem = ({ keys }) => items.some(({ key }) => keys.includes(key));
-  for (const entry of sent) {
-    if (entry.chat !== chat || isItem(entry)) sent.delete(entry);
+  #remove({ id, files }) {
+    this.#parts.store.remove(id);
+    files.slice(0, AHEAD_MAX).forEach((file) => this.#parts.dropUpload(file));
   }
-  return [...sent, ...entries].filter((entry) => {
-    if (entry.chat !== chat || (entry.as ?? 'text') !== 'text' || isItem(entry)) return false;
-    return !(mayBeCommand(entry) && entry.state === 'sending' && isConnected());
-  });
-}
 
-/**
- * Gives an entry up, unless the node may be executing it.
- * @param {string} id
- */
-export function discard(id) {
-  const entry = entries.find((it) => it.id === id);
-  if (entry && entry.state !== 'sending') {
-    remove(entry);
-    handlers.cancelled(entry);
-  }
-  advance();
-}
-
-/** @param {string} chat Gives up all that waits for this conversation. */
-export function discardAll(chat) {
-  for (const entry of entries.filter((it) => it.chat === chat && it.state !== 'sending')) remove(entry);
-  advance();
-}
-
-/**
- * Sends an entry whose fate is unknown once more.
- * @param {string} id
- */
-export function resend(id) {
-  const entry = entries.find((it) => it.id === id);
-  if (entry?.state === 'unsure') change(entry, { state: 'waiting', mark: undefined });
-  advance();
-}
-
-/**
- * @param {Pick<Entry, 'chat' | 'text' | 'how' | 'file' | 'change' | 'as'> & { rank?: number }} content
- * @param {Blob} [blob]
- */
-function add(content, blob) {
-  const rank = Math.max(Date.now(), ...entries.map((it) => it.rank + 1));
-  /** @type {Entry} */
-  const entry = { rank, ...content, id: newId(), state: 'waiting', keys: [] };
-  entries.push(entry);
-  store.add(entry, blob);
-  advance();
-  return entry;
-}
-
-/**
- * @param {Entry} entry
- * @param {Partial<Entry>} fields
- */
-function change(entry, fields) {
-  store.update(Object.assign(entry, fields));
-}
-
-/** @param {Entry} entry */
-function remove(entry) {
-  entries = entries.filter((it) => it !== entry);
-  submitted.delete(entry);
-  uploads.get(entry)?.abort();
-  store.remove(entry);
-}
-
-/**
- * Takes over what other tabs have done.
- * @param {boolean} adopts Whether their new entries become this tab's too.
- */
-function reload(adopts) {
-  for (const entry of entries.filter((it) => !submitted.has(it))) {
-    const stored = store.get(entry.id);
-    if (stored) Object.assign(entry, stored, { mark: stored.mark, as: stored.as, file: entry.file });
-    else remove(entry);
-  }
-  if (adopts) entries.push(...store.all().filter(({ id }) => !entries.some((it) => it.id === id)));
-  entries.sort((a, b) => a.rank - b.rank || a.id.localeCompare(b.id));
-}
-
-/** Sends all that may leave now. */
-function advance(adopts = false) {
-  reload(adopts);
-  if (isConnected()) {
-    sendLines();
-    const file = entries.find((entry) => entry.file && entry.state !== 'unsure');
-    if (file && !uploads.has(file) && !submitted.has(file)) sendFile(file);
-  }
-  handlers.changed();
-}
-
-function sendLines() {
-  // As in Nagle's algorithm, lines gather until those before have arrived. So a link that has died swallows only one.
-  if ([...submitted].some(({ file, as }) => !file && !as)) return;
-  /** The conversations whose further lines may be meant for another one. */
-  const held = new Set();
-  let inFlight = 0;
-  for (const entry of entries) {
-    if (entry.file || (held.has(entry.chat) && entry.state === 'waiting')) continue;
-    if (entry.state === 'unsure') {
-      if (mayBeCommand(entry)) held.add(entry.chat);
-      continue;
+  /**
+   * Runs one step. If it fails, the entry goes back to the user.
+   * @param {Entry} entry
+   * @param {Run} run
+   * @param {(signal: AbortSignal) => Promise<void>} step
+   */
+  async #work(entry, run, step, canRun = () => false) {
+    run.task = new AbortController();
+    const line = lineOf(entry);
+    try {
+      await step(run.task.signal);
+    } catch (error) {
+      // Otherwise the user has discarded it, or another tab has dealt with it.
+      const open = this.#parts.store.get(entry.id);
+      if (open && lineOf(open) === line) {
+        this.#remove(open);
+        this.#parts.refused(open, /** @type {Failure} */ (error), canRun());
+      }
     }
-    if (!submitted.has(entry)) send(entry, fieldsOf(entry));
-    if (!entry.as) inFlight++;
-    if (!entry.as && (mayChangeChat(entry) || inFlight === IN_FLIGHT_MAX)) return;
-    if (entry.as === 'change') held.add('');
+    run.task = undefined;
+    this.advance();
   }
-}
 
-/** @param {Entry} entry */
-async function sendFile(entry) {
-  const controller = new AbortController();
-  /** @type {(done: number, bytes: number) => void} */
-  const progress = (done, bytes) => {
-    entry.file = { done, bytes };
-    handlers.changed();
-  };
-  uploads.set(entry, controller);
-  try {
-    if (entry.state === 'waiting') {
-      const blob = await store.blob(entry.id);
-      if (!blob) throw NO_COPY;
-      await upload(entry.id, entry.text, blob, { progress, signal: controller.signal });
-    }
-    send(entry, { offer: entry.id, ...entry.how });
-    handlers.changed();
-  } catch (error) {
-    refused(entry, /** @type {Failure} */ (error));
-  } finally {
-    uploads.delete(entry);
+  /**
+   * @param {Entry} entry
+   * @param {Run} run
+   */
+  #prepare(entry, run) {
+    this.#work(entry, run, async () => {
+      const files = await Promise.all(entry.files.map(async (file) => ({ ...file, ...await this.#parts.prepare(file) })));
+      this.#move(entry.id, ['preparing'], 'waiting', { files });
+    });
   }
-}
 
-/**
- * @param {Entry} entry
- * @param {object} fields
- */
-function send(entry, fields) {
-  submitted.add(entry);
-  change(entry, { state: 'sending' });
-  submit({
-    id: entry.id,
-    mark: entry.mark,
-    line: JSON.stringify({ ...fields, in: entry.chat || undefined }),
-    leaving: (mark) => change(entry, { mark }),
-    understood: (event) => understood(entry, event),
-    resolve: (answer) => answered(entry, answer),
-    reject: (error) => refused(entry, error),
-  });
-}
-
-/**
- * Moves the lines that were typed after a join or a switch.
- * @param {Entry} cause
- * @param {string} from
- * @param {string} to
- */
-function redirect(cause, from, to) {
-  reload(false);
-  for (const entry of entries) {
-    if (entry.rank > cause.rank && entry.chat === from && entry.state === 'waiting' && !entry.file) {
-      change(entry, { chat: to, how: { ...entry.how, reply_to: undefined } });
-    }
+  /**
+   * @param {Entry} entry
+   * @param {Run} run
+   * @param {Offer} file
+   */
+  #upload(entry, run, file) {
+    this.#move(entry.id, ['waiting'], 'uploading');
+    /** @param {number} done */
+    const progress = (done) => {
+      run.done = done;
+      this.#parts.changed();
+    };
+    this.#work(entry, run, async (signal) => {
+      await this.#parts.upload(file, progress, signal);
+      run.uploaded.set(file.line, Date.now());
+      run.done = 0;
+    });
   }
-}
 
-/**
- * @param {Entry} entry
- * @param {{ as: Meaning, key: string }} event
- */
-function understood(entry, { as, key }) {
-  if (entry.as) return;
-  if (as === 'change') redirect(entry, entry.chat, '');
-  change(entry, { as, keys: [key] });
-  handlers.understood(entry, as);
-  advance();
-}
-
-/**
- * @param {Entry} entry
- * @param {NodeEvent} answer
- */
-function answered(entry, answer) {
-  if (entry.as === 'change' && (answer.group || answer.with)) {
-    redirect(entry, '', answer.group ? `#${answer.group}` : `@${answer.with}`);
+  /**
+   * Sends a text, a change, or the offer of the first file.
+   * @param {Entry} entry
+   * @param {Run} run
+   */
+  #send(entry, run) {
+    const { id } = entry;
+    this.#move(id, ['waiting', 'uploading'], 'sending');
+    let canRun = false;
+    /** @type {Omit<Line, 'resolve' | 'reject'>} */
+    const line = {
+      id: lineOf(entry),
+      mark: entry.mark,
+      line: JSON.stringify({ ...formOf(entry), in: entry.chat }),
+      leaving: (mark) => {
+        line.mark = mark;
+        this.#move(id, ['sending'], 'sending', { mark });
+      },
+      understood: ({ as, key }) => {
+        canRun = as === 'command';
+        if (canRun) return;
+        this.#move(id, ['sending'], 'sending', { keys: [key] });
+        this.advance();
+      },
+    };
+    const step = () => new Promise((resolve, reject) => this.#parts.submit({ ...line, resolve, reject })).then(
+      (answer) => this.#answered(id, line.id, answer),
+      (/** @type {Failure} */ error) => {
+        if (error.code !== 'unsure') throw error;
+        // The user may have sent it again in another tab.
+        if (this.#parts.store.get(id)?.mark !== line.mark) return;
+        // Doing a change twice has the same result.
+        if (entry.change) this.#move(id, ['sending'], 'waiting', { mark: undefined });
+        else this.#move(id, ['sending'], 'unsure', { keys: [] });
+      },
+    );
+    this.#work(entry, run, step, () => canRun);
   }
-  remove(entry);
-  if (entry.as === 'text' && answer.id) {
-    entry.keys.push(answer.id);
-    sent.add(entry);
+
+  /**
+   * @param {string} id
+   * @param {string} line
+   * @param {NodeEvent} answer
+   */
+  #answered(id, line, answer) {
+    const { store, offered } = this.#parts;
+    const entry = store.get(id);
+    if (!entry || lineOf(entry) !== line) return;
+    const [file, ...files] = entry.files;
+    if (file) offered(file, answer);
+    if (files.length) return this.#move(id, [entry.state], 'waiting', { files, text: '', quote: undefined, mark: undefined });
+    if (!isText(entry)) return store.remove(id);
+    this.#move(id, [entry.state], 'sent', { keys: [...entry.keys, answer.id] });
     setTimeout(() => {
-      if (sent.delete(entry)) handlers.changed();
+      store.remove(id);
+      this.advance();
     }, HANDOVER_MS);
   }
-  handlers.answered(entry, answer);
-  advance();
-}
-
-/**
- * @param {Entry} entry
- * @param {Failure} error
- */
-async function refused(entry, error) {
-  const isUploadLost = entry.file && error.code === 'bad_command' && !repeated.has(entry);
-  const blob = isUploadLost && await store.blob(entry.id);
-  // Otherwise the user has discarded it, or another tab has dealt with it.
-  const isOpen = Boolean(store.get(entry.id));
-  if (error.code === 'unsure' && entry.change) {
-    // Doing it twice has the same result.
-    submitted.delete(entry);
-    change(entry, { state: 'waiting', mark: undefined });
-  } else if (error.code === 'unsure' && (entry.as ?? 'text') === 'text') {
-    submitted.delete(entry);
-    change(entry, { state: 'unsure', as: undefined, keys: [] });
-  } else {
-    remove(entry);
-    const { chat, text, how, file, rank } = entry;
-    const followers = entry.as === 'change' ? entries.filter((it) => !it.chat && it.state === 'waiting' && it.rank > rank) : [];
-    followers.forEach(remove);
-    if (isOpen && blob) repeated.add(add({ chat, text, how, file, rank }, blob));
-    else if (isOpen || entry.as === 'change') handlers.refused(entry, error, followers);
-  }
-  advance();
 }

@@ -3,6 +3,8 @@
 // Another program may take Decury's port while Decury is off, and read all that this address has stored. So nothing stored opens a
 // later run: a secret ends with its run, and the key cannot be exported. It signs a challenge that the later run invents.
 
+import { read, transact, write } from './storage.js';
+
 /** @typedef {{ secret: string, hasKey: boolean }} Run `hasKey` says whether this run knows the browser's key. */
 
 const ITEM = `decury/run ${location.pathname}`;
@@ -16,28 +18,16 @@ const given = location.hash.length === SCANNED_LENGTH + 1 ? '' : location.hash.s
 export const isGiven = given !== '';
 if (isGiven) history.replaceState(history.state, '', location.pathname + location.search);
 
-/** @type {Run | undefined} Stands in for a storage that the browser refuses. */
-let unsaved;
-
 /** @returns {Run | undefined} */
-function storedRun() {
-  try {
-    return unsaved ?? JSON.parse(localStorage.getItem(ITEM) ?? 'null') ?? undefined;
-  } catch {
-    return undefined;
-  }
-}
+const storedRun = () => read(ITEM);
 
 /** @param {Run} run */
 export function keepRun(run) {
-  try {
-    localStorage.setItem(ITEM, JSON.stringify(run));
-  } catch {
-    unsaved = run;
-    // Only the address is left to outlast a reload.
-    history.replaceState(history.state, '', `#${run.secret}`);
-  }
+  // Without a storage, only the address is left to outlast a reload.
+  if (!write(ITEM, run)) history.replaceState(history.state, '', `#${run.secret}`);
 }
+
+export const isOwnersBrowser = () => Boolean(storedRun());
 
 let hasComeIn = false;
 
@@ -52,18 +42,10 @@ export function ownSecrets() {
  * @param {CryptoKeyPair} [keys]
  * @returns {Promise<CryptoKeyPair | undefined>}
  */
-const storedKeys = (keys) => new Promise((resolve, reject) => {
-  const opening = indexedDB.open('decury/owner');
-  opening.onupgradeneeded = () => opening.result.createObjectStore('keys');
-  opening.onerror = () => reject(opening.error);
-  opening.onsuccess = () => {
-    const transaction = opening.result.transaction('keys', 'readwrite');
-    const former = transaction.objectStore('keys').get(location.pathname);
-    if (keys) transaction.objectStore('keys').put(keys, location.pathname);
-    transaction.oncomplete = () => resolve(former.result);
-    transaction.onabort = () => reject(transaction.error);
-    opening.result.close();
-  };
+const storedKeys = (keys) => transact('decury/owner', 'keys', (store) => {
+  const former = store.get(location.pathname);
+  if (keys) store.put(keys, location.pathname);
+  return former;
 });
 
 /** @param {ArrayBuffer} bytes */

@@ -2,7 +2,7 @@
 
 import { attach } from './attachments.js';
 import { $ } from './dom.js';
-import { insertPasted } from './drafts.js';
+import { insert } from './drafts.js';
 import { t } from './language.js';
 import { notice } from './notices.js';
 import { canWrite, open } from './view.js';
@@ -44,7 +44,7 @@ function takeFiles(transfer) {
 
 /** @param {string} text */
 function takeText(text) {
-  if (!cover() && canWrite()) return insertPasted(text);
+  if (!cover() && canWrite()) return insert(text);
   const field = [...(cover() ?? $('nav')).querySelectorAll('input')].find((input) => isField(input) && input.offsetParent && !input.value);
   if (!field) return;
   field.value = field.maxLength > 0 ? text.slice(0, field.maxLength) : text;

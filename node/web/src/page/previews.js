@@ -36,6 +36,8 @@ export function makePreview(source, { width, height }) {
   const canvas = make('canvas', { width: Math.ceil(width * scale), height: Math.ceil(height * scale) });
   const context = Object.assign(canvas.getContext('2d'), { imageSmoothingQuality: 'high', fillStyle: 'white' });
   context.fillRect(0, 0, canvas.width, canvas.height);
+  // A browser that resists fingerprinting returns noise.
+  if (context.getImageData(0, 0, canvas.width, 1).data.some((/** @type {number} */ value) => value < 250)) return undefined;
   context.drawImage(source, 0, 0, canvas.width, canvas.height);
   for (const quality of QUALITIES) {
     const [, base64] = canvas.toDataURL('image/jpeg', quality).split(',');

@@ -141,10 +141,11 @@ export const conversationOf = (chat) => [...scene.conversations, ...scene.former
 export const groupOf = (chat) => conversationOf(chat)?.group;
 
 /**
- * Whether the user has left a group or was removed, or a private conversation continues under another name.
+ * Whether the user has left a group or was removed, a private conversation continues under another name, or its visitor is gone.
  * @param {string} chat
  */
 export function isFormer(chat) {
+  if (!isGroup(chat) && personOf(chat.slice(1))?.is_former_visitor) return true;
   const conversation = conversationOf(chat);
   if (!conversation) return false;
   return conversation.group?.membership === 'removed' || Boolean(conversation.continues_in) || scene.former.includes(conversation);

@@ -7,7 +7,7 @@ import { make } from './dom.js';
 import { showQuit } from './door.js';
 import { exportChat } from './download.js';
 import { icon } from './icons.js';
-import { showLink } from './invite.js';
+import { entrances, showLink, switchedOn } from './invite.js';
 import { LANGUAGES, chooseLanguage, chosenLanguage, sentences, size, t } from './language.js';
 import { ask, query } from './link.js';
 import { recall, remember } from './memory.js';
@@ -50,12 +50,12 @@ export function showSettings() {
   if (me.isLocal) query({ upkeep: 'measure_replaced' }).then(noteReplaced);
   showSheet(t('Settings'), () => [
     // The brackets that tell namesakes apart are no part of the name.
-    field(t('Your name'), { value: nameOf(me.user).replace(/ \(.*\)$/, ''), placeholder: '' }, (name) => run({ name })),
+    field(t('Your name'), { value: nameOf(me.user).replace(/ \(.*\)$/, ''), placeholder: '' }, (name) => (name ? run({ name }) : report({ text: t('Type a name.') }))),
     ['theme', theme],
     ['language', languages],
     startsAtLogin !== undefined && toggle(t('Start at login'), startsAtLogin, setStartAtLogin),
     section(t('Notifications'), t('Which messages alert you'), notificationItems),
-    !me.host && section(t('Devices'), t('Your phone and other computers'), deviceItems),
+    !me.host && section(t('Devices'), entrances.linked ? t('The link for your phone is on') : t('Your phone and other computers'), deviceItems),
     section(t('Security'), me.isLocal ? t('Backups, your key and blocked people') : t('Privacy and blocked people'), securityItems),
     section(t('Storage'), t('Files take {size}', { size: size(Object.values(scene.file_room).reduce((sum, bytes) => sum + bytes)) }), storageItems),
     section(t('Advanced'), t('Exports and technical details'), advancedItems),
@@ -83,6 +83,7 @@ const notificationItems = () => [
 const deviceItems = () => [
   paragraph(t('Use your name, groups and messages on another device.'), 'soft'),
   actions(!isScanned && [t('Add a computer'), addComputer], [t('Open on my phone'), () => command('!link').then((answer) => answer && showLink(answer))]),
+  entrances.linked && switchedOn(t('The link for your phone is on'), '!link off'),
   me.isLocal && heading(t('If this is the new computer')),
   me.isLocal && action(t('Connect to my other computer'), showPairing),
 ];

@@ -180,7 +180,7 @@ export function form(fields, words, act) {
 }
 
 /** @type {(yes: string, act: () => unknown) => Item} */
-export const yesOrCancel = (yes, act) => ['buttons', () => make('footer', {}, make('button', { onclick: closeSheet }, t('Cancel')), make('button', { class: 'main', onclick: afterClosing(act) }, yes))];
+const yesOrCancel = (yes, act) => ['buttons', () => make('footer', {}, make('button', { onclick: closeSheet }, t('Cancel')), make('button', { class: 'main', onclick: afterClosing(act) }, yes))];
 
 /**
  * Asks before something that cannot be taken back.

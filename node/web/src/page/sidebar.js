@@ -10,7 +10,7 @@ import { language, t, tn } from './language.js';
 import { isConnected } from './link.js';
 import { fileInWords } from './media.js';
 import { avatar, nameOf, named, titleOf } from './names.js';
-import { awayFrom, conversationOf, earlierParts, isFormer, me, scene } from './scene.js';
+import { awayFrom, conversationOf, earlierParts, isFormer, isGroup, me, scene } from './scene.js';
 import { endSearch, scope, soughtWords } from './search.js';
 import { run } from './sheet.js';
 import { briefTime } from './times.js';
@@ -87,7 +87,7 @@ function refreshEntry(element, chat) {
 function leftDraft(chat) {
   if (isFormer(chat) || (chat === view.chat && !narrow.matches)) return '';
   const [attachment] = attachmentsOf(chat);
-  return excerpt(draftOf(chat).text.trim(), 100) || (attachment ? fileInWords({ name: attachment.file.name, shape: attachment.shape }) : '');
+  return excerpt(draftOf(chat).text.trim(), 100) || (attachment ? fileInWords(attachment) : '');
 }
 
 /** @type {(conversation: Conversation) => Item} */
@@ -95,7 +95,7 @@ function conversationEntry(conversation) {
   const { chat } = conversation;
   const { latest, latest_at: at } = leadingPart(conversation);
   const unread = earlierParts(chat).reduce((sum, part) => sum + part.unread.count, conversation.unread.count);
-  const [author, last = ''] = isFormer(chat) ? [undefined, t('You are no longer a member')] : latest?.said ?? [];
+  const [author, last = ''] = isGroup(chat) && isFormer(chat) ? [undefined, t('You are no longer a member')] : latest?.said ?? [];
   // News matter more than a draft.
   const draft = unread ? '' : leftDraft(chat);
   const text = draft || last;

@@ -2,14 +2,16 @@
 //
 // The microphone is on only while the recording shows. One that is interrupted waits in its conversation's draft.
 
-import { add, sendFiles } from './attachments.js';
+import { add } from './attachments.js';
 import { $, setText } from './dom.js';
 import { draftOf } from './drafts.js';
+import { keep } from './file-store.js';
 import { t } from './language.js';
 import { newId } from './link.js';
 import { notice } from './notices.js';
 import { stopPlayer } from './player.js';
 import { isFormer } from './scene.js';
+import { outbox } from './sending.js';
 import { canWrite, draw, toEnd, view } from './view.js';
 
 /**
@@ -104,14 +106,14 @@ function end(fate, content) {
   const { chat, recorder, ending, began, timer } = recording;
   const shape = { width: 0, height: 0, millis: Math.round(Math.min(performance.now() - began, LONGEST_MS)) };
   const isSent = fate === 'send' && shape.millis >= SHORTEST_MS;
-  const reply_to = draftOf(chat).answers?.key;
+  const quote = draftOf(chat).answers?.key;
   /** @param {Blob} data */
   const finish = (data) => {
     if (fate === 'discard') return;
     if (!data.size || shape.millis < SHORTEST_MS) return notice({ kind: 'microphone', text: t('The recording was too short, and was not sent.') });
-    const file = new File([data], `voice-${newId().slice(0, 8)}.${ending}`);
-    if (fate === 'send') sendFiles(chat, [{ id: newId(), file, original: file, shape }], { reply_to });
-    else add(chat, file, file, { shape });
+    const file = keep(new File([data], `voice-${newId().slice(0, 8)}.${ending}`), { shape });
+    if (fate === 'send') outbox.post({ chat, text: '', files: [file], quote });
+    else add(chat, file);
   };
   recording = undefined;
   clearInterval(timer);

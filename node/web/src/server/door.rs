@@ -21,6 +21,13 @@ use crate::page_json;
 use crate::reception::{ANSWER_WITHIN, Entry, Refusal, Visitor};
 use crate::visits::{Standing, Visits};
 
+/// The ways in that are open.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Entrances {
+    linked: bool,
+    doors: Vec<GroupName>,
+}
+
 /// The only message that a socket at the door may send.
 #[derive(Deserialize)]
 #[serde(untagged)]
@@ -200,15 +207,11 @@ impl<S: Service> PageServer<S> {
 
     /// Sends the matching visitors away, and refuses the matching knocks.
     pub(super) fn dismiss(&mut self, re: Option<u64>, matches: impl Fn(&Visitor, Option<Instant>) -> bool) {
-        let absent = self.absent_visitors();
         let admitted = self.register().names();
         let before = self.register().visitors().to_vec();
         for visitor @ &Visitor { name, group, .. } in &self.reception.dismiss(matches) {
             self.shut_out(|it| it.knock() == Some((group, name)));
             if self.register().groups_of(name).is_empty() {
-                if absent.contains(&name) {
-                    self.reception.note_untold(visitor, self.unix_us);
-                }
                 self.shut_out(|it| it.seat() == Some(Some(name)));
                 self.seats.remove(&Some(name));
             } else if before.contains(visitor) {
@@ -264,10 +267,7 @@ impl<S: Service> PageServer<S> {
     /// Handles the first message on a socket, if it is not the page's own secret.
     pub(super) fn handle_secret(&mut self, now: Instant, stream: StreamId, secret: &str) {
         let (group, name) = match self.reception.entry(secret) {
-            None => {
-                self.reception.note_told(secret);
-                return self.close(stream, CloseCode::Policy, "wrong secret");
-            }
+            None => return self.close(stream, CloseCode::Policy, "wrong secret"),
             Some(Entry::Link) => return self.admit(now, stream, HOST, true),
             Some(Entry::Visitor(name)) if self.seats.contains_key(&Some(name)) => {
                 return self.admit(now, stream, Some(name), false);
@@ -326,6 +326,24 @@ impl<S: Service> PageServer<S> {
         if let Some(socket) = self.connections.get_mut(&stream).and_then(Connection::socket) {
             socket.send(String::from_utf8(page_json::line_of(line)).unwrap_or_default());
             self.actions.extend(write(stream, socket.take_bytes()));
+        }
+    }
+
+    /// Tells the host's own pages if the link or a door has opened or closed since the last call.
+    pub(super) fn report_entrances(&mut self) {
+        let register = self.reception.register();
+        let entrances = Entrances { linked: register.has_link(), doors: register.doors().collect() };
+        if entrances == self.entrances {
+            return;
+        }
+        let line = page_json::line_of(
+            &json!({ "event": "entrances", "linked": entrances.linked, "doors": entrances.doors }),
+        );
+        self.entrances = entrances;
+        for page in self.connections.values_mut().filter_map(Connection::as_page) {
+            if page.seat == HOST && page.socket.options.is_lean {
+                page.unsent.extend(&line);
+            }
         }
     }
 

@@ -11,6 +11,7 @@ use decury_model::Language;
 use decury_model::base::line_number::LineNumber;
 
 use super::PAGES_MAX;
+use crate::page_json::Understood;
 use crate::page_lines::LineId;
 
 pub(super) const ENTRIES_MAX: usize = 4_096;
@@ -31,7 +32,7 @@ pub(super) struct Entry {
     /// The attempt that was executed.
     pub(super) line: LineNumber,
     /// What it means, if a person has typed it.
-    pub(super) meaning: Option<&'static str>,
+    pub(super) meaning: Option<Understood>,
     /// That of the page which has sent it.
     language: Language,
     /// The first event that has answered it, as a line without `re`.
@@ -80,7 +81,7 @@ impl Ledger {
         &mut self,
         id: LineId,
         line: LineNumber,
-        meaning: Option<&'static str>,
+        meaning: Option<Understood>,
         language: Language,
     ) {
         if self.entries.len() == ENTRIES_MAX {

@@ -132,21 +132,21 @@ impl Seat {
         let line = page.next_line();
         let (first, meaning, answer) = match self.ledger.attempt(&id, mark, line) {
             Attempt::Unsure => return page.unsent.extend(page_json::unsure(at, line.line, page.language())),
-            Attempt::Repeat(entry) => (entry.line, entry.meaning, entry.answer.clone()),
+            Attempt::Repeat(entry) => (entry.line, entry.meaning.clone(), entry.answer.clone()),
             Attempt::First => {
                 let downloads = page.is_local.then_some(self.directories.downloads);
                 let places = PagePlaces { uploads: &mut self.uploads, downloads };
                 let Some((command, meaning)) = page_lines::read(text, places, self.snapshot.names()) else {
                     return;
                 };
-                let meaning = meaning.as_ref().map(Into::into);
-                self.ledger.record(id, line, meaning, page.language());
+                let meaning = meaning.as_ref().map(page_json::Understood::of);
+                self.ledger.record(id, line, meaning.clone(), page.language());
                 self.execute(page, line, command);
                 (line, meaning, None)
             }
         };
         if let Some(meaning) = meaning {
-            page.unsent.extend(page_json::understood_once(at, line.line, meaning, first, self.ledger.mark()));
+            page.unsent.extend(meaning.once(at, line.line, first, self.ledger.mark()));
         }
         if let Some(answer) = answer {
             page.unsent.extend(page_json::answering(&answer, line.line));

@@ -10,7 +10,7 @@ use decury::base::id::{GroupId, GroupName};
 use decury::endpoint::Former;
 use decury_model::groups::charter::Charter;
 use decury_model::groups::conversation::{Conversation, GroupIdentity};
-use decury_model::groups::group_facts::{GroupFacts, StoredFacts};
+use decury_model::groups::group_facts::{EARLIER_MAX, GroupFacts, StoredFacts};
 use decury_model::groups::invitation::SECRET_NAME_MAX;
 use decury_model::people::screen_names::is_hashed_group;
 use decury_model::{
@@ -135,6 +135,12 @@ impl Core {
         self.find_conversation(is_visited).is_none().then_some(group)
     }
 
+    /// Returns the group that had this id before the user was removed from it.
+    pub(crate) fn find_removed(&self, id: GroupId) -> Option<GroupName> {
+        let had_id = |group: &GroupName| self.stays.void_ids.get(group).is_some_and(|ids| ids.contains(&id));
+        self.stays.removed.iter().copied().find(|group| had_id(group) && !self.is_in_use(*group))
+    }
+
     /// Returns the handle that a group has, or else the one that it would get. That is `wanted`, unless another group uses it.
     pub(crate) fn handle_for(&self, identity: &GroupIdentity, wanted: GroupName) -> GroupName {
         match self.find_conversation(|known| known.identity.is_same(identity)) {
@@ -247,6 +253,10 @@ impl Core {
 
     /// Records that the user has left a group. Its title stays known, and so does its founder, to recognise a later invitation.
     pub(crate) fn record_left(&mut self, group: GroupName) {
+        if self.stays.removed.contains(&group) {
+            let ids = self.known_ids(group).iter().copied().take(EARLIER_MAX).collect();
+            self.stays.void_ids.insert(group, ids);
+        }
         self.append(JournalRecord::Left { group });
         let has_founder = self.history_of(group).is_some_and(|identity| identity.charter.is_some());
         if has_founder || self.titles.contains_key(&group) {
@@ -268,7 +278,8 @@ impl Core {
         };
         let title = self.titles.get(&group).cloned();
         let facts = GroupFacts { title: (0, title), charter: identity.charter, ..GroupFacts::default() };
-        let facts = Box::new(StoredFacts { facts, predecessor, ..StoredFacts::default() });
+        let own_ids = self.stays.void_ids.get(&group).cloned().unwrap_or_default();
+        let facts = Box::new(StoredFacts { facts, predecessor, own_ids, ..StoredFacts::default() });
         self.append(JournalRecord::Facts { group, facts });
     }
 }

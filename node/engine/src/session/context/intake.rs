@@ -46,7 +46,7 @@ impl Intake {
             erasures: restored.erasures.clone(),
             unopened: BTreeSet::new(),
             withdrawn: Recent::new(UNSHOWN_MAX),
-in_letters: BTreeMap::new(),
+            in_letters: BTreeMap::new(),
         }
     }
 

@@ -1,8 +1,8 @@
 //! The user's stays in groups, for the program around the session. Its doors and visits last only as long as these.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use decury::base::id::GroupName;
+use decury::base::id::{GroupId, GroupName};
 use decury_model::groups::stay::{self, Stay, Stays};
 use decury_model::messages::rows::{GroupChange, SystemLine};
 use decury_model::{Chat, JournalRecord, Restored};
@@ -12,12 +12,16 @@ pub(crate) struct OwnStays {
     pub(crate) of: Stays,
     /// The groups in which a removal has ended the stay, until the user deletes their messages.
     pub(crate) removed: BTreeSet<GroupName>,
+    /// The ids that each of them had until then. No member answers an invitation with one of those.
+    pub(super) void_ids: BTreeMap<GroupName, BTreeSet<GroupId>>,
     begun: u64,
 }
 
 impl OwnStays {
     pub(super) fn new(restored: &Restored) -> OwnStays {
-        OwnStays { of: stay::restore(restored), removed: restored.removed.clone(), begun: 0 }
+        let ids_of = |group: &GroupName| Some((*group, restored.facts.get(group)?.own_ids.clone()));
+        let void_ids = restored.removed.iter().filter_map(ids_of).collect();
+        OwnStays { of: stay::restore(restored), removed: restored.removed.clone(), void_ids, begun: 0 }
     }
 
     /// Changes as the store does. Quitting leaves no record, and so ends no stay.
@@ -26,6 +30,7 @@ impl OwnStays {
             JournalRecord::Joined { group, .. } if !matches!(self.of.get(&group), Some(Stay::Lasting(_))) => {
                 self.begun += 1;
                 self.removed.remove(&group);
+                self.void_ids.remove(&group);
                 self.of.insert(group, Stay::Lasting(self.begun));
             }
             JournalRecord::Left { group } => _ = self.of.insert(group, Stay::Over),
@@ -33,7 +38,11 @@ impl OwnStays {
                 _ = self.removed.insert(group)
             }
             JournalRecord::Erased(Chat::Group(group), ..) => _ = self.removed.remove(&group),
-            JournalRecord::Renamed { from, to } if self.removed.remove(&from) => _ = self.removed.insert(to),
+            JournalRecord::Renamed { from, to } if self.removed.remove(&from) => {
+                self.removed.insert(to);
+                let ids = self.void_ids.remove(&from).unwrap_or_default();
+                self.void_ids.insert(to, ids);
+            }
             _ => {}
         }
     }

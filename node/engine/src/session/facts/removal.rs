@@ -352,7 +352,13 @@ impl Facts {
         if core.secrets.key(group) != before
             && let Some(known) = self.groups.get(&group)
         {
-            let others = known.other_holders(core, group);
+            // A member who has left still has the key, but a visitor's stays with her host.
+            let is_gone = |key| {
+                known.is_visitor(key)
+                    && core.member(group, key).belonging.is_listed()
+                    && !core.company(group).any(|(its, _)| its == key)
+            };
+            let others = known.other_holders(core, group).filter(|&(key, _)| !is_gone(key));
             let mut staying = Vec::from_iter(others.map(|(key, name)| core.people.name_of(name, key)));
             staying.sort();
             core.report_change(re, PeopleNotice::NewKey(group, staying));

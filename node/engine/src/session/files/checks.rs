@@ -25,8 +25,8 @@ pub(super) struct Checks {
     /// When each copy that has proved sound in this run was last changed. It need not be read again while that holds.
     sound: Recent<FileHash, u64>,
     complained_at: Recent<FileHash, Instant>,
-    /// The lost originals of which the user has been told.
-    told: Recent<FileHash, ()>,
+    /// The user's files that are damaged or gone, each with the notice that says so.
+    told: Recent<FileHash, Notice>,
     /// The numbers of the files that a page waits to read, until the store has answered.
     pub(super) unlocated: BTreeSet<u32>,
     /// The same for those whose copies the disk checks.
@@ -75,8 +75,21 @@ impl Checks {
         if let Some(file) = content.offers.iter().map(|offer| &offer.file).find(is_original)
             && self.told.get(&file.offer.hash).is_none()
         {
-            self.told.insert(file.offer.hash, ());
-            core.notice(None, Notice::FileDamaged { name: file.offer.name.clone() });
+            self.report_damaged(core, file.offer.hash, file.offer.name.clone());
+        }
+    }
+
+    fn report_damaged(&mut self, core: &mut Core, hash: FileHash, name: String) {
+        let notice = Notice::FileDamaged { name };
+        self.told.insert(hash, notice.clone());
+        core.notice(None, notice);
+    }
+
+    /// Ends that notice, since a good copy has come, or the file is no longer wanted.
+    pub(super) fn end_damage(&mut self, core: &mut Core, hash: FileHash) {
+        if let Some(notice) = self.told.get(&hash).cloned() {
+            self.told.remove(&hash);
+            core.emit(SessionEvent::Over(notice));
         }
     }
 }
@@ -156,7 +169,7 @@ impl Files {
         log::warn!("the copy of a file is damaged");
         let mut offers = content.into_iter().flat_map(|content| &content.offers);
         if let Some(own) = offers.find(|offer| offer.file.from == core.config.name) {
-            core.notice(None, Notice::FileDamaged { name: own.file.offer.name.clone() });
+            self.checks.report_damaged(core, hash, own.file.offer.name.clone());
             // Another person's file can wait until the user opens it, and leaves the line to the member who has complained.
             self.prefetch.restart_all();
         }

@@ -328,6 +328,7 @@ impl Files {
             FileReply::Kept { job, copy, is_new } => self.handle_kept(core, job, copy, is_new),
             FileReply::Removed { copy, is_gone } => {
                 self.shelves.handle_removed(copy, is_gone);
+                self.checks.end_damage(core, copy.hash);
                 if is_gone {
                     self.lose_copy(core, FileRecord::Removed(copy.hash), copy.hash, Shelf::Kept);
                 }
@@ -373,6 +374,7 @@ impl Files {
     /// Notes a sound copy that has arrived on its shelf. A computer has only one for each hash.
     fn add_copy(&mut self, core: &mut Core, copy: FileCopy) {
         core.append(JournalRecord::File(FileRecord::Copy(copy)));
+        self.checks.end_damage(core, copy.hash);
         if copy.shelf == Shelf::Kept {
             self.tasks.push_back(self.shelves.remove_cached(copy.hash));
         }

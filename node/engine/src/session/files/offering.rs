@@ -84,6 +84,11 @@ impl Files {
         self.unoffered.iter().any(|file| matches!(file.stage, Stage::Reading | Stage::Moving(_)))
     }
 
+    /// Whether an offer has been reported, and its message waits for the store. A later line would overtake that.
+    pub(crate) fn is_about_to_offer(&self) -> bool {
+        self.unoffered.iter().any(|file| matches!(file.stage, Stage::Saving(..)))
+    }
+
     pub(super) fn handle_described(
         &mut self,
         core: &mut Core,

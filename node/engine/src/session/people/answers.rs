@@ -6,9 +6,7 @@ use decury::base::id::UserName;
 use decury::identity::UserKey;
 use decury_model::people::person::{KnownUser, PersonFact};
 use decury_model::people::retirement::Retirement;
-use decury_model::{
-    ErrorCode, KeyNotice, Login, Notice, Replaced, Sentence, english, sentence, translatable,
-};
+use decury_model::{ErrorCode, KeyNotice, Login, Notice, Replaced, Sentence, english, sentence};
 
 use super::People;
 use super::strangers::Replacement;
@@ -31,7 +29,7 @@ fn digits(code: &str) -> String {
 }
 
 fn ambiguous(user: UserName, candidates: &[UserName]) -> Refusal {
-    let known = Sentence::list(candidates, translatable(" or "));
+    let known = Sentence::list(candidates, Sentence::OR);
     let options = Sentence::list(candidates.iter().map(|person| english!("--as {person:#}")), " or ");
     let text = Sentence::advising(
         sentence!("{user} could be {known}, so nothing was changed"),
@@ -196,7 +194,7 @@ impl People {
         found.map(|(key, _)| *key).ok_or_else(|| {
             let text = sentence!(
                 "the codes differ, so you may not be connected to {user}; yours is {codes}",
-                codes = Sentence::list(codes, translatable(" or "))
+                codes = Sentence::list(codes, Sentence::OR)
             );
             (ErrorCode::KeyMismatch, text)
         })

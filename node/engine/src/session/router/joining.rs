@@ -149,6 +149,13 @@ impl Session {
             self.groups.choose(&mut self.core, re, group);
             return self.facts.take_offer(&mut self.core, re, group, by);
         }
+        // No member would answer.
+        if let Some(group) = key.and_then(|key| self.core.find_removed(key.group(order))) {
+            let text = sentence!(
+                "this invitation is from before your removal from {group}; ask a member for a new one"
+            );
+            return self.core.error(re, ErrorCode::NotInvited, text);
+        }
         let identity = GroupIdentity::new(name, key);
         let abandoned = key.and_then(|key| self.core.find_abandoned(&identity, key.group(order)));
         if let Some(group) = self.core.find_renewed(&identity).or(abandoned) {

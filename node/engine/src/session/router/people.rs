@@ -8,7 +8,7 @@ use decury_model::people::choice::Choice;
 use decury_model::records::journal_record::Lookup;
 use decury_model::{
     Chat, Command, DisplayName, DoorRequest, ErrorCode, InvitationLine, JournalRecord, Management,
-    MessageRef, Names, PeopleCommand, PeopleNotice, Response, Review, SessionEvent,
+    MessageRef, Names, PeopleCommand, PeopleNotice, Response, Review, SessionEvent, is_alike,
 };
 use decury_model::{Sentence, sentence};
 
@@ -28,7 +28,10 @@ impl Session {
 
     pub(super) fn route_people(&mut self, re: Option<u64>, command: PeopleCommand) {
         match command {
-            PeopleCommand::Nick(name) => self.set_nick(re, name),
+            PeopleCommand::Nick(name) => match self.check_visitors_name(name.as_ref()) {
+                Ok(()) => self.set_nick(re, name),
+                Err((code, text)) => self.core.error(re, code, text),
+            },
             PeopleCommand::Block(user, is_on) => self.block(re, user, is_on),
             PeopleCommand::Respond { chat, message, response } => self.respond(re, chat, message, response),
             PeopleCommand::Manage(None, what @ Management::Follow(_)) => {
@@ -39,6 +42,19 @@ impl Session {
             PeopleCommand::Manage(group, what) => self.act_on(re, group, GroupAction::Manage(what)),
             PeopleCommand::Door(request) => self.answer_door(re, request),
         }
+    }
+
+    /// Checks a visitor's new name as the door has checked her first one. Others tell her apart by nothing else.
+    fn check_visitors_name(&self, name: Option<&DisplayName>) -> Result<(), (ErrorCode, Sentence)> {
+        if self.core.config.host.is_none() {
+            return Ok(());
+        }
+        let name = name.ok_or_else(|| (ErrorCode::BadName, sentence!("a visitor needs a name")))?;
+        if self.member_names().values().flatten().any(|other| is_alike(other, name.as_str())) {
+            let text = sentence!("someone here has this name; add something, such as your surname");
+            return Err((ErrorCode::NameTaken, text));
+        }
+        Ok(())
     }
 
     /// Sets the display name of this node's user.

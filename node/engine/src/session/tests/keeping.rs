@@ -247,6 +247,7 @@ fn a_flipped_bit_at_the_author_blocks_no_one_and_is_repaired() {
     run(&mut world, CID, &format!("!accept 1 {}", saved.display()));
     assert!(is_same(&saved.join("photo.jpg"), &photo));
     assert!(is_same(&kept, &photo) && has_notice(&world, ANN, "file_damaged"));
+    assert_eq!(timeline::open(&mut world, ANN, "#camp").notices, []);
 }
 
 #[test]

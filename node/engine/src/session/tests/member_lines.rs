@@ -43,6 +43,17 @@ fn a_removed_visitor_has_not_left() {
 }
 
 #[test]
+fn a_visitor_who_has_left_is_not_named_among_those_who_stay() {
+    let mut world = camp();
+    let pia = enter(&mut world, "pia", ANN, Some(ANN));
+    run(&mut world, pia, "!e camp");
+    run(&mut world, ANN, "!remove bob");
+    let mut lines = conversation(&mut world, ANN);
+    lines.retain(|line| line.contains("are now"));
+    assert!(lines[0].ends_with("the members of #camp are now cid and you"), "{lines:?}");
+}
+
+#[test]
 fn a_member_who_was_away_sees_a_removal_above_the_later_messages() {
     let mut world = camp();
     stop(&mut world, CID);

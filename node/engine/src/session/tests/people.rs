@@ -254,6 +254,8 @@ fn a_blocked_users_title_stays_hidden_however_it_comes() {
     let mut world = camp();
     manage(&mut world, BOB, Management::Title("Camp".parse().ok()));
     manage(&mut world, CID, Management::Title("rude".parse().ok()));
+    world.answer(ANN, "!block cid");
+    assert_eq!(titles(&world, ANN), ["Camp", "rude", "Camp"]);
     ask(&mut world, ANN, block(true));
     manage(&mut world, CID, Management::Title("ruder".parse().ok()));
     assert_eq!(titles(&world, ANN), ["Camp", "rude", "Camp"]);

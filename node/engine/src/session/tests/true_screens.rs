@@ -1,7 +1,7 @@
 //! A screen says what is there, and leads somewhere.
 
 use decury_model::input::forms::Form;
-use decury_model::messages::rows::Receipt;
+use decury_model::messages::rows::{Key, Receipt};
 use decury_model::timeline::{Content, Delivery, Flag, Item, Membership, Scene};
 use decury_model::{Chat, DisplayName, PeopleCommand};
 use serde_json::{Value, json};
@@ -16,7 +16,7 @@ use super::world::{SessionWorld, group};
 use super::*;
 
 fn submit(world: &mut SessionWorld, node: usize, form: Value) -> SessionEvent {
-    let line = world.submit(node, serde_json::from_value::<Form>(form).unwrap().command());
+    let line = world.submit(node, serde_json::from_value::<Form>(form).unwrap().command(&Default::default()));
     let answer =
         world.wait(node, |event| event.re() == Some(line) && !matches!(event, SessionEvent::Notice { .. }));
     world.pass(5 * SECOND);
@@ -439,4 +439,62 @@ fn whoever_starts_afresh_reads_his_old_messages_under_his_old_key() {
     let fresh = start_afresh(&mut world, (BOB, "bob"), ANN);
     world.pass(30 * SECOND);
     assert_eq!(log_of(&mut world, fresh)[0], "bob (old key): old words");
+}
+
+#[test]
+fn a_removed_member_is_told_that_her_old_invitations_are_void() {
+    let mut world = camp();
+    let first = invite(&mut world, ANN);
+    submit(&mut world, ANN, json!({ "title": "Summer", "in": "#camp" }));
+    remove(&mut world, ANN, "bob");
+    let second = invite(&mut world, ANN);
+    remove(&mut world, ANN, "cid");
+    stop(&mut world, CID);
+    let cid = come_back(&mut world, CID, None);
+    for old in [first, second] {
+        let answer = submit(&mut world, cid, json!({ "join": old.to_string() }));
+        assert!(matches!(answer, SessionEvent::Error { code: ErrorCode::NotInvited, .. }), "{answer:?}");
+        assert_eq!(memberships(&mut world, cid), [Membership::Removed]);
+        assert_eq!(titles(&mut world, cid), ["Summer"]);
+    }
+    run(&mut world, ANN, "!invite @cid");
+    let new = invite(&mut world, ANN);
+    accept(&mut world, cid, &new);
+    world.pass(10 * SECOND);
+    assert_eq!(memberships(&mut world, cid), [Membership::Member]);
+}
+
+#[test]
+fn an_invitation_stays_in_the_scene_until_it_is_read_or_accepted() {
+    let mut world = camp();
+    for group in ["boat", "tent"] {
+        run(&mut world, ANN, &format!("!j {group} --secret"));
+        run(&mut world, ANN, "!invite @bob");
+    }
+    stop(&mut world, BOB);
+    let bob = come_back(&mut world, BOB, None);
+    let invitations = |world: &mut SessionWorld| {
+        let conversations = open(world, bob, "#camp").conversations;
+        Vec::from_iter(conversations.into_iter().flat_map(|it| it.invitations).map(|(_, it)| it))
+    };
+    let [boat, tent] = &invitations(&mut world)[..] else { panic!() };
+    submit(&mut world, bob, json!({ "join": boat.code }));
+    assert_eq!(invitations(&mut world), std::slice::from_ref(tent));
+    let Key::Message(id) = open(&mut world, bob, "@ann").items.pop().unwrap().key else { panic!() };
+    world.submit(bob, Command::Read { chat: Chat::User("ann".parse().unwrap()), id });
+    world.pass(SECOND);
+    assert_eq!(invitations(&mut world), []);
+}
+
+#[test]
+fn a_visitor_takes_no_members_name_and_keeps_one() {
+    let mut world = camp();
+    let pia = enter(&mut world, "pia", ANN, Some(ANN));
+    for (name, expected) in
+        [("Bob", ErrorCode::NameTaken), ("ВОВ", ErrorCode::NameTaken), ("", ErrorCode::BadName)]
+    {
+        let answer = submit(&mut world, pia, json!({ "name": name }));
+        assert!(matches!(answer, SessionEvent::Error { code, .. } if code == expected), "{name}: {answer:?}");
+    }
+    assert!(is_notice(&world.answer(pia, "!nick Pia"), "nick"));
 }

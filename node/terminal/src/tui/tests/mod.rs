@@ -121,6 +121,7 @@ impl Stage {
         };
         let people = PEOPLE.map(|name| Person {
             why_waiting: None,
+            is_former_visitor: false,
             could_be: Vec::new(),
             user: user(name),
             name: name.to_owned(),
@@ -186,6 +187,7 @@ impl Stage {
                 is_muted: false,
                 title: None,
                 continues_in: None,
+                invitations: Vec::new(),
                 chat,
                 unread: Unread::default(),
                 latest: None,

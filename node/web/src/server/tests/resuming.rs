@@ -229,6 +229,29 @@ fn cancelled_and_abandoned_uploads_are_deleted() {
 }
 
 #[test]
+fn a_backup_that_is_never_fetched_goes_within_an_hour_or_with_the_node() {
+    for is_quitting in [false, true] {
+        let (mut test, _home) = started();
+        let mut page = test.page();
+        let line = json!({ "upkeep": { "backup": { "export": "mine", "pass_phrase": "" } } });
+        test.types(&mut page, &json!({ "id": "a", "line": line.to_string() }).to_string());
+        let command = test.server.poll_line(seat::HOST).unwrap().command;
+        let Command::Upkeep(decury_model::Upkeep::Backup(path, _)) = command else { panic!("{command:?}") };
+        std::fs::write(&path, "the key").unwrap();
+        let end = test.now + Duration::from_secs(3_600);
+        if is_quitting {
+            test.server.end();
+        }
+        while path.exists() {
+            test.now = test.now.max(test.server.poll_stream_timeout().unwrap().at);
+            assert!(test.now <= end && !is_quitting);
+            test.server.handle_stream_timeout(test.now);
+            test.run_file_tasks();
+        }
+    }
+}
+
+#[test]
 fn a_file_comes_in_ranges_and_never_as_a_page() {
     let (mut test, home) = started();
     test.offers(&home, "<html>");

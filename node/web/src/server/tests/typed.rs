@@ -8,6 +8,7 @@ use super::*;
 /// Returns the command of a message, and what the page learns of its meaning.
 fn meaning(message: Value) -> (Command, String) {
     let mut test = TestServer::new();
+    test.happens(ready());
     let mut page = test.page();
     test.types(&mut page, &message.to_string());
     let understood = test.events(&mut page).pop().unwrap_or_default();
@@ -72,6 +73,51 @@ fn a_quotation_or_a_path_is_text() {
     assert_eq!(meaning(json!({ "typed": "//help", "in": "#lobby" })), to_lobby("/help"));
     let (command, _) = meaning(json!({ "typed": ">> bob: psst" }));
     assert_eq!(command.refusal(), Some(ErrorCode::NoCurrentGroup));
+}
+
+#[test]
+fn a_guarded_text_arrives_as_it_is_or_is_held_back() {
+    let guarded = |text: &str| meaning(json!({ "text": text, "in": "#lobby", "guarded": true }));
+    for text in [
+        "!?",
+        "!!Achtung!!",
+        "//help",
+        "!important",
+        "/usr/bin",
+        ">> Cleo: the tent",
+        ">>",
+        "a \n",
+        "/* a */",
+    ] {
+        assert_eq!(guarded(text), to_lobby(text));
+    }
+    let runnable = ["/e", "/q", "/j kidding", " !p ann psst", ">> ann: psst", ">>Ann psst"];
+    for text in runnable.into_iter().chain(["Notes\n!p ann psst", "a\n>> ann: psst", "\u{200b}!q"]) {
+        let (command, understood) = guarded(text);
+        assert_eq!(command.refusal(), Some(ErrorCode::LooksLikeCommand), "{text}");
+        assert_eq!(understood == "command", runnable.contains(&text), "{text}");
+        assert_eq!(meaning(json!({ "text": text, "in": "#lobby" })).1, "text");
+
+        let edit = json!({ "edit": "0123456789abcdef.0-1", "text": text, "in": "#lobby", "guarded": true });
+        let offer = json!({ "offer": "up", "caption": text, "in": "#lobby", "guarded": true });
+        for form in [edit, offer] {
+            assert_eq!(meaning(form).0.refusal(), Some(ErrorCode::LooksLikeCommand), "{text}");
+        }
+    }
+}
+
+#[test]
+fn a_private_line_runs_only_on_request() {
+    let typed = ">> ann: psst";
+    assert_eq!(
+        meaning(json!({ "typed": typed, "in": "#lobby" })).0.refusal(),
+        Some(ErrorCode::LooksLikeCommand)
+    );
+    assert_eq!(meaning(json!({ "typed": typed, "in": "#lobby", "as_text": true })), to_lobby(typed));
+    let private = Command::Private { to: name("ann"), text: "psst".into() };
+    assert_eq!(meaning(json!({ "run": typed, "in": "#lobby" })).0, private);
+    assert_eq!(meaning(json!({ "run": "/j ops", "in": "#lobby" })).1, "change");
+    assert!(meaning(json!({ "run": "hello", "in": "#lobby" })).0.refusal().is_some());
 }
 
 #[test]

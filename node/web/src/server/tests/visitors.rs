@@ -187,7 +187,7 @@ fn a_code_opens_only_the_door_and_ends_with_the_knocks_at_it() {
     assert!(test.closes(&late).contains("wrong secret"));
     assert!(matches!(command_of(&mut test, &mut pia, "still here"), Command::Send { .. }));
     test.host_leaves_camp();
-    assert!(test.closes(&pia).contains("denied") && !test.server.register().is_awaited());
+    assert!(test.closes(&pia).contains("denied") && !test.server.register().is_open());
 }
 
 #[test]
@@ -217,24 +217,24 @@ fn doors_and_visits_follow_the_hosts_stays_and_no_event() {
 }
 
 #[test]
-fn the_server_waits_a_week_for_a_page_that_has_missed_the_end_of_its_visit() {
-    for comes_back in [true, false] {
-        let home = ScratchDir::new();
-        let (mut test, _) = visited(&home);
-        let secret = test.server.register().visitors()[0].secret.clone();
-        test.server.disconnect(Some(name("pia")));
-        test.host_leaves_camp();
-        const DAY: u64 = 24 * 3_600 * 1_000_000;
-        test.server.set_time(6 * DAY);
+fn the_server_listens_for_a_week_after_a_link_or_a_visit_in_order_to_refuse_its_pages() {
+    const DAY: u64 = 24 * 3_600 * 1_000_000;
+    let home = ScratchDir::new();
+    let (mut test, _) = visited(&home);
+    let visit = test.server.register().visitors()[0].secret.clone();
+    let link = test.server.reception.open(None);
+    test.host_leaves_camp();
+    test.server.set_time(2 * DAY);
+    test.host_asks(DoorRequest::Link(false));
+    test.server.set_time(8 * DAY);
+    // Another phone may have the same link.
+    for secret in [&visit, &link, &link] {
         assert!(!test.server.register().is_open() && test.server.register().is_awaited());
-        if comes_back {
-            let page = test.enter(&secret);
-            assert!(test.closes(&page).contains("wrong secret"));
-        } else {
-            test.server.set_time(7 * DAY);
-        }
-        assert!(!test.server.register().is_awaited());
+        let page = test.enter(secret);
+        assert!(test.closes(&page).contains("wrong secret"));
     }
+    test.server.set_time(9 * DAY);
+    assert!(!test.server.register().is_awaited());
 }
 
 #[test]
