@@ -93,6 +93,10 @@ latest: Quote | null,
  */
 latest_at: number | null,
 /**
+ * A group's pinned message.
+ */
+pinned: Quote | null,
+/**
  * The messages that notify the user.
  */
 alerts: Alerts,

@@ -25,7 +25,7 @@ pub use decury_macros::captures;
 pub use base::chat::Chat;
 pub use base::error_code::ErrorCode;
 pub use base::fault_rule::{BadFaultRule, FaultRule, FaultSource};
-pub use base::fold::{Sieve, fold};
+pub use base::fold::{Sieve, fold, has_terms, search_terms};
 pub use base::group_names::{GroupNames, NamedGroup};
 pub use base::host_name::{BadHost, HostName, TRACKER_PORT};
 pub use base::obstacle::Obstacle;

@@ -55,7 +55,7 @@ const HELP: [(&str, &str); 14] = [
     ),
     (
         "notify",
-        "Messages for which the bell rings and the desktop notifies: none, private ones and those that name you, or all \
+        "Messages for which the bell rings and the desktop notifies: none, those that are for you, or all \
          [default: your last choice with !notify, else mentions, or all if you began in the browser]",
     ),
     (

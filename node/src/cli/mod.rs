@@ -223,7 +223,7 @@ pub struct NodeArgs {
     #[arg(long, env = "DECURY_UI", value_name = "auto|line|tui|json", default_value = "auto")]
     pub ui: Ui,
 
-    /// Messages for which the terminal's bell rings: none, private ones and those that name you, or all [default: mentions]
+    /// Messages for which the terminal's bell rings: none, those that are for you, or all [default: mentions]
     #[arg(long, env = "DECURY_NOTIFY", value_name = "off|mentions|all")]
     pub notify: Option<Alerts>,
 

@@ -160,6 +160,10 @@ impl LocalServer {
         !self.lines.is_empty()
     }
 
+    pub(crate) fn has_clients(&self) -> bool {
+        !self.clients.is_empty()
+    }
+
     /// Whether the node was started for clients, and has none.
     pub(crate) fn is_unneeded(&self) -> bool {
         self.surroundings.is_transient && self.clients.is_empty() && self.lines.is_empty()

@@ -42,9 +42,6 @@ impl Surroundings {
                 self.join_links.remove(&group);
                 self.opened.take_if(|chat| *chat == Chat::Group(group));
             }
-            SessionEvent::Notice { notice: Notice::Alerts { of, chat }, .. } => {
-                self.screen.lines.alerts.set(chat, of);
-            }
             SessionEvent::Notice { notice: Notice::StoreTrouble { .. }, .. } => {
                 self.is_store_in_trouble = true
             }

@@ -190,7 +190,12 @@ impl Tail<'_, '_> {
             let settings = LineSettings { colours: self.format.colours, ..surroundings.screen.lines.clone() };
             let model = Arc::new(SharedModel::default());
             model.update(|model| model.clone_from(&surroundings.model));
-            let history = SessionEvent::History { re: None, chat: self.chat, messages: vec![message] };
+            let history = SessionEvent::History {
+                re: None,
+                chat: self.chat,
+                part: HistoryPart::Latest,
+                messages: vec![message],
+            };
             LineMode::new(&mut line, std::io::sink(), settings, model).show(0, &history)?;
         }
         self.connection.print(&line)

@@ -17,7 +17,7 @@ use decury_files::typed_path;
 use decury_model::FrontEnd;
 use decury_model::json_mode::JsonMode;
 use decury_model::records::journal_record::HistoryQuery;
-use decury_model::{AlertRules, Chat, HistoryPart, Program, Restored, SessionEvent};
+use decury_model::{Chat, HistoryPart, Program, Restored, SessionEvent};
 use decury_terminal::line_editor::editor::LineEditor;
 use decury_terminal::line_editor::line_history::LineHistory;
 use decury_terminal::line_editor::screen::{Caller, Screen, ScreenWriter};
@@ -64,7 +64,6 @@ pub(crate) enum TakenTerminal {
 pub(crate) struct Beginning<'a> {
     pub(crate) ui: Ui,
     pub(crate) has_trackers: bool,
-    pub(crate) alerts: AlertRules,
     pub(crate) data: Option<&'a Path>,
     pub(crate) restored: &'a Restored,
     /// Whether the node looks for peers.
@@ -112,7 +111,9 @@ pub(crate) fn resumed_chat(Beginning { ui, restored, group, .. }: &Beginning<'_>
 pub(crate) fn show_last_lines(output: &mut OutputThread, store: &mut Store, session: &Session, chat: Chat) {
     let (chats, hidden) = (vec![chat], session.blocked());
     match store.read_history(HistoryQuery { chats, last: LAST_LINES, part: HistoryPart::Latest, hidden }) {
-        Ok(Some((chat, messages))) => output.begin_with(SessionEvent::History { re: None, chat, messages }),
+        Ok(Some((chat, messages))) => {
+            output.begin_with(SessionEvent::History { re: None, chat, part: HistoryPart::Latest, messages })
+        }
         Ok(None) => {}
         Err(trouble) => print_status(&format!("cannot read earlier messages: {trouble}")),
     }
@@ -125,7 +126,6 @@ fn screen_settings(args: &NodeArgs, beginning: &Beginning<'_>) -> tui::Settings 
         interactive: terminal::is_interactive(),
         colours,
         dims: colours && io::stderr().is_terminal(),
-        alerts: beginning.alerts.clone(),
         has_trackers: beginning.has_trackers,
         seeks_peers: beginning.seeks_peers,
         time: local_time::shown,

@@ -85,6 +85,8 @@ pub(super) struct Host {
     pub(super) local: LocalServer,
     /// Until when a node that was started for a client waits for it, once it is ready.
     pub(super) awaits_client_until: Option<Instant>,
+    /// Whether a person sits at the node's own terminal.
+    pub(super) has_bell: bool,
     pub(super) notifier: Option<Notifier>,
     pub(super) caretaker: Caretaker,
     /// The settings, and the directory that remembers them.
@@ -173,8 +175,8 @@ impl User for Host {
         ControlFlow::Continue(())
     }
 
-    fn has_desktop(&self) -> bool {
-        self.notifier.is_some()
+    fn can_alert(&self) -> bool {
+        self.notifier.is_some() || self.has_bell || self.local.has_clients()
     }
 
     fn notify_desktop(&self, title: &str, body: &str) {

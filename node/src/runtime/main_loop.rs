@@ -52,8 +52,8 @@ pub(super) trait User {
     /// Passes on all input that does not come from a page. `Break` ends the loop at once.
     fn receive(&mut self, node: &mut MainLoop, now: Instant) -> ControlFlow<()>;
 
-    /// Whether this computer's desktop shows the notifications that no page shows there.
-    fn has_desktop(&self) -> bool {
+    /// Whether this computer has a desktop for the notifications that no page shows there, or a terminal with a bell.
+    fn can_alert(&self) -> bool {
         false
     }
 
@@ -102,7 +102,7 @@ impl MainLoop {
             }
             self.epoch = super::config::epoch(&self.driver);
             self.session.set_epoch(now, self.epoch);
-            self.session.set_notifying(user.has_desktop() || user.pages().is_some_and(Connector::notifies));
+            self.session.set_notifying(user.can_alert() || user.pages().is_some_and(Connector::notifies));
             self.driver.receive(&mut self.session);
             self.network.receive(&mut self.driver, &mut self.session);
             let now = self.driver.now();

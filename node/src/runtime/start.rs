@@ -159,7 +159,6 @@ pub(super) fn prepare(mut args: NodeArgs, name: UserName) -> Result<ReadyNode, R
     let beginning = Beginning {
         ui,
         has_trackers: !trackers.is_empty(),
-        alerts: alerts.clone(),
         data: data.path(),
         restored: &restored,
         seeks_peers,
@@ -202,6 +201,7 @@ pub(super) fn prepare(mut args: NodeArgs, name: UserName) -> Result<ReadyNode, R
         pages,
         local,
         awaits_client_until: None,
+        has_bell: ui != Ui::Json && terminal::is_interactive(),
         notifier: notifies.then(Notifier::start).transpose()?,
         caretaker: Caretaker::new(args, name, data.path(), driver.waker()),
         settings: remembering.map(|directory| (settings, directory)),

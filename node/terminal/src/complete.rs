@@ -25,6 +25,9 @@ pub(crate) enum Completion {
     Choice(Vec<String>),
 }
 
+/// The word after `@` that calls all members.
+const EVERYONE: &str = "all";
+
 /// The other members of the group that a line goes to, each with the text that mentions no one else, if it needs one.
 pub(crate) type Readers = Vec<(UserName, Option<String>)>;
 
@@ -57,27 +60,32 @@ pub(crate) fn complete_for(typed: &str, model: &Model, readers: Option<Readers>)
         // Any word may be part of a message, so names are offered only once one has been started.
         (None, None) if word.is_empty() => Completion::Nothing,
         (None, None) => match readers {
-            Some(readers) if !typed.starts_with(">>") => mention(typed, model, &readers),
-            _ => mention(typed, model, &model.known_users().map(|user| (user, None)).collect()),
+            Some(readers) if !typed.starts_with(">>") => mention(typed, model, &readers, true),
+            _ => mention(typed, model, &model.known_users().map(|user| (user, None)).collect(), false),
         },
     }
 }
 
 /// Completes a name in a message. Its first words may be there already.
-fn mention(typed: &str, model: &Model, readers: &Readers) -> Completion {
+fn mention(typed: &str, model: &Model, readers: &Readers, is_group: bool) -> Completion {
     let gaps = typed.rmatch_indices(|c: char| c.is_whitespace() || c == '@');
     let starts: Vec<usize> = gaps.map(|(at, gap)| at + gap.len()).chain([0]).take(NAME_WORDS).collect();
     for start in starts.into_iter().rev() {
         let (before, name) = typed.split_at(start);
         let fitting = Vec::from_iter(readers.iter().filter(|(user, _)| fits(name, *user, model)));
+        let is_everyone = is_group && before.ends_with('@') && EVERYONE.starts_with(&fold(name));
         let end = if matches!(before, "" | "@") { ": " } else { " " };
         match fitting[..] {
-            [] => {}
-            [(_, Some(exact))] => {
+            [] if !is_everyone => {}
+            [(_, Some(exact))] if !is_everyone => {
                 let sign = if before.ends_with('@') { "" } else { "@" };
                 return Completion::Replace(name.len(), format!("{sign}{exact}{end}"));
             }
-            _ => return chosen(name, fitting.iter().map(|(user, _)| model.short_name(*user)).collect(), end),
+            _ => {
+                let mut names = Vec::from_iter(fitting.iter().map(|(user, _)| model.short_name(*user)));
+                names.extend(is_everyone.then(|| EVERYONE.to_owned()));
+                return chosen(name, names, end);
+            }
         }
     }
     Completion::Nothing
@@ -314,6 +322,7 @@ mod tests {
         model.apply(&SessionEvent::Nearby { users: vec!["cid".parse().unwrap()], groups: Vec::new() });
         assert_eq!(complete("ask ci", &model), Completion::Nothing);
         assert_eq!(completed("!p ci", &model), "!p cid ");
+        assert_eq!(completed("listen @al", &model), "listen @all ");
         assert_eq!(completed(">> bob: ask ci", &model), ">> bob: ask cid ");
     }
 

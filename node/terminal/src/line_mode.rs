@@ -10,7 +10,6 @@ use decury_model::FrontEnd;
 use decury_model::messages::markup;
 use decury_model::messages::rows::Quote;
 use decury_model::records::journal_record::HistoryEntry;
-use decury_model::session::mentions::rings;
 use decury_model::{Arrival, Change, Chat, Origin, SessionEvent, Text};
 use unicode_bidi::Direction;
 
@@ -117,7 +116,9 @@ impl<M: Write, T: Write> LineMode<M, T> {
         let has_one_order = matches!(arrival.order, Some(Order::Total | Order::Safe));
         let is_on_screen = is_typed_here && marks.is_empty() && !has_one_order;
         let mut label = self.place(chat);
-        if self.lines.settings.colours && self.model.read(Model::reader).is_mentioned(from, text) {
+        if self.lines.settings.colours
+            && self.model.read(Model::reader).is_for_me(chat, &arrival.message, false)
+        {
             label = colour::inverted(&label);
         }
         let is_shown = !is_on_screen && origin != Origin::Synced { is_fresh: false };
@@ -129,6 +130,14 @@ impl<M: Write, T: Write> LineMode<M, T> {
             SessionEvent::Message(arrival) => self.arrival(at, arrival),
             SessionEvent::Amended { chat, from, change, quote, .. } => {
                 Some(self.amended(*chat, quote, *from, change))
+            }
+            SessionEvent::Pinned { group, from, message } => {
+                let what = match (from.map(|from| self.speaker(from)), message) {
+                    (Some(from), Some((_, quote))) => format!("{from} pinned: {}", quoted_words(quote)),
+                    (Some(from), None) => format!("{from} unpinned the message"),
+                    (None, _) => "the pinned message is gone".to_owned(),
+                };
+                Some(format!("{} * {what}", self.place(Chat::Group(*group))))
             }
             SessionEvent::History { chat, messages, .. } => {
                 self.history(messages.iter().map(|past| (*chat, past)))
@@ -195,7 +204,13 @@ impl<M: Write, T: Write> LineMode<M, T> {
 impl<M: Write, T: Write> FrontEnd for LineMode<M, T> {
     fn show(&mut self, at: u64, event: &SessionEvent) -> io::Result<()> {
         let (summary, words) = self.model.update(|model| self.lines.apply(model, at, event));
-        let message = self.message(at, event);
+        let mut message = self.message(at, event);
+        // What is said about a long list must follow it, or it scrolls away.
+        if matches!(event, SessionEvent::Found { .. })
+            && let Some(list) = message.take()
+        {
+            writeln!(self.messages, "{list}")?;
+        }
         if summary.is_some()
             || words.is_some()
             || (message.is_some() && matches!(event, SessionEvent::Message(_)))
@@ -212,17 +227,23 @@ impl<M: Write, T: Write> FrontEnd for LineMode<M, T> {
             SessionEvent::Message(arrival) => _ = self.typed_elsewhere.remove(&arrival.message.id),
             _ => {}
         }
-        let Some(message) = message else { return Ok(()) };
-        let LineSettings { interactive, ref alerts, .. } = self.lines.settings;
-        let bell =
-            if interactive && rings(alerts, &self.model.read(Model::reader), event) { "\x07" } else { "" };
-        writeln!(self.messages, "{message}{bell}")
+        match message {
+            Some(message) => writeln!(self.messages, "{message}"),
+            None if *event == SessionEvent::Bell && self.lines.settings.interactive => {
+                write!(self.messages, "\x07")
+            }
+            None => Ok(()),
+        }
     }
 
     fn flush(&mut self) -> io::Result<()> {
         _ = self.status.flush();
         self.messages.flush()
     }
+}
+
+fn quoted_words(quote: &Quote) -> &str {
+    quote.said.as_ref().map_or("", |(_, words)| words)
 }
 
 /// Returns what follows an earlier message's text: whether it is edited, and its reactions.

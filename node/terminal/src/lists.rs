@@ -2,9 +2,11 @@
 
 use decury::base::id::{GroupName, UserName};
 use decury::endpoint::{HeldMessage, OrderState, Reached, VectorClock};
+use decury_model::Emoji;
 use decury_model::messages::rows::Receipt;
 use decury_model::timeline::lines;
 use decury_model::{FaultRule, GroupSummary, MemberSummary, Sentence, sentence};
+use std::collections::BTreeMap;
 
 use super::model::Model;
 
@@ -107,15 +109,32 @@ fn numbers(held: &HeldMessage, state: &OrderState, model: &Model) -> Option<Stri
     })
 }
 
-pub(super) fn spread_listed(members: &[(UserName, Receipt)], at_host: &[UserName], model: &Model) -> String {
-    if members.is_empty() {
-        return "it is not known who has this message".to_owned();
-    }
-    let line = |&(user, receipt): &(UserName, Receipt)| {
+pub(super) fn spread_listed(
+    members: &[(UserName, Receipt)],
+    at_host: &[UserName],
+    reactions: &BTreeMap<UserName, Option<Emoji>>,
+    model: &Model,
+) -> String {
+    let mut lines = Vec::new();
+    for &(user, receipt) in members {
         let receipt = if at_host.contains(&user) { Receipt::Stored } else { receipt };
-        receipt_line(&model.short_name(user), receipt)
-    };
-    members.iter().map(line).collect::<Vec<_>>().join("\n")
+        lines.push(receipt_line(&model.short_name(user), receipt));
+    }
+    if lines.is_empty() {
+        lines.push("it is not known who has this message".to_owned());
+    }
+    let mut silent = Vec::new();
+    for (&user, reaction) in reactions {
+        match reaction {
+            Some(emoji) => lines.push(format!("{} has reacted with {emoji}", model.short_name(user))),
+            None => silent.push(model.short_name(user)),
+        }
+    }
+    // Until anyone has reacted, that would only repeat all names.
+    if !silent.is_empty() && silent.len() < reactions.len() {
+        lines.push(format!("no reaction from {}", silent.join(", ")));
+    }
+    lines.join("\n")
 }
 
 pub(super) fn receipt_line(name: &str, receipt: Receipt) -> String {

@@ -8,10 +8,11 @@ use decury::order::Order;
 use decury_model::base::qr_code;
 use decury_model::groups::roster::AwayMember;
 use decury_model::messages::rows::GroupChange;
+use decury_model::records::journal_record::SEARCH_MAX;
 use decury_model::timeline::lines;
 use decury_model::timeline::standing::StandingNotices;
 use decury_model::{
-    AlertRules, Arrival, Chat, DeviceNotice, Invitation, Lifetime, MemberSummary, MembershipNotice, Notice,
+    Arrival, Chat, DeviceNotice, HistoryPart, Invitation, Lifetime, MemberSummary, MembershipNotice, Notice,
     Origin, PeopleNotice, Program, Sentence, SessionEvent, UserSummary, sentence,
 };
 use decury_tracker::protocol::figures::Figures;
@@ -34,8 +35,6 @@ pub struct LineSettings {
     pub interactive: bool,
     /// Whether messages may have colours.
     pub colours: bool,
-    /// The messages for which the bell rings, if a user types at a terminal.
-    pub alerts: AlertRules,
     /// Whether to dim lines about members that come and go, so that messages stand out.
     pub dims: bool,
     /// Whether a tracker is set. Without one, peers find each other.
@@ -114,9 +113,6 @@ impl StatusLines {
         self.standing.apply(at, event, event.re().is_some());
         if self.absence.as_mut().is_some_and(|absence| absence.covers(event)) || is_turn {
             return (None, None);
-        }
-        if let SessionEvent::Notice { notice: Notice::Alerts { of, chat }, .. } = event {
-            self.settings.alerts.set(*chat, *of);
         }
         let is_awake = matches!(
             event,
@@ -237,17 +233,29 @@ impl StatusLines {
                 Sentence::words(self.members(model, *group, members, away))
             }
             SessionEvent::Held { group, waiting, state, .. } => held_listed(*group, waiting, state, model),
-            SessionEvent::Info { members, at_host, .. } => {
-                Sentence::words(spread_listed(members, at_host, model))
+            SessionEvent::Info { members, at_host, reactions, .. } => {
+                Sentence::words(spread_listed(members, at_host, reactions, model))
             }
             SessionEvent::Invite { group, text, .. } => {
                 self.with_code(text, sentence!("{words}\n{text}", words = self.invitation(*group, text)))
             }
-            SessionEvent::History { re: Some(_), chat, messages } if messages.is_empty() => {
+            SessionEvent::History { chat, part: HistoryPart::Pinned, messages, .. }
+                if messages.is_empty() =>
+            {
+                sentence!("{place}: no message is pinned", place = place(*chat))
+            }
+            SessionEvent::History { re: Some(_), chat, messages, .. } if messages.is_empty() => {
                 sentence!("{place}: no earlier messages", place = place(*chat))
             }
             SessionEvent::Found { messages, .. } if messages.is_empty() => {
                 Sentence::words("no stored message contains that")
+            }
+            SessionEvent::Found { messages, has_more: true, .. } => {
+                let advice = match messages.len() > SEARCH_MAX {
+                    true => "add a word to find earlier ones",
+                    false => "!find --all WORDS shows more",
+                };
+                Sentence::words(format!("these are the latest {}; {advice}", messages.len()))
             }
             SessionEvent::Figures { figures, traffic, .. } => {
                 Sentence::words(format!("{}\n{}", figures::table(figures), figures::traffic(*traffic)))
@@ -303,6 +311,8 @@ impl StatusLines {
             | SessionEvent::Found { .. }
             | SessionEvent::Read { .. }
             | SessionEvent::Amended { .. }
+            | SessionEvent::Pinned { .. }
+            | SessionEvent::Bell
             | SessionEvent::Named { .. }
             | SessionEvent::Over(_)
             | SessionEvent::Copies(_)

@@ -167,7 +167,7 @@ pub(super) fn is_for_lean(snapshot: &Snapshot, event: &SessionEvent) -> bool {
     use SessionEvent::{Bye, Error, Left, Message, Notice};
     match event {
         Message(Arrival { chat: Chat::Group(_), message, .. }) => {
-            Me::new(snapshot.me(), snapshot.names()).is_mentioned(message.from, &message.text)
+            Me::new(snapshot.me(), snapshot.names()).is_called(message.from, &message.text)
         }
         _ if event.dropped().is_some() => true,
         _ => matches!(event, Bye { .. } | Error { .. } | Left { .. } | Notice { .. } | Message(_)),
@@ -214,7 +214,7 @@ fn about_message(
     language: Language,
 ) -> PageFields {
     let safe = text.safe();
-    let is_mention = Me::new(snapshot.me(), snapshot.names()).is_mentioned(from, text);
+    let is_mention = Me::new(snapshot.me(), snapshot.names()).is_called(from, text);
     let flags = [("mention", is_mention), ("first_of_view", snapshot.first_of_view.contains(&id))];
     let flags = flags.into_iter().filter(|(_, is_so)| *is_so).map(|(name, _)| (name.to_owned(), json!(true)));
     let mut fields: PageFields = flags.collect();

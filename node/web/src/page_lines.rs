@@ -27,7 +27,7 @@ use decury_model::{
     CAPTION_MAX, Chat, Command, DeviceCode, ErrorCode, FileNote, MessageRef, Names, PassPhrase,
     PeopleCommand, Shape, Upkeep, sanitise,
 };
-use decury_model::{Sentence, fold, input, sentence, translatable};
+use decury_model::{Sentence, input, search_terms, sentence, translatable};
 use serde::Deserialize;
 
 use super::page_files::PageUploads;
@@ -85,6 +85,9 @@ struct PageInput {
     fetch: Option<u32>,
     /// Words to search for, in the conversation or else in all.
     find: Option<String>,
+    /// Whether the search may find as many messages as a history can have.
+    #[serde(default)]
+    all: bool,
     /// The id of the last message that the user has read.
     read: Option<String>,
     /// The open conversation, as `#GROUP` or `@USER`.
@@ -199,11 +202,11 @@ fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>
         return Ok((Command::Read { chat, id: id.parse().map_err(|_| "\"read\" must be an id")? }, None));
     }
     if let Some(text) = input.find {
-        let words = Vec::from_iter(fold(&text).split_whitespace().map(str::to_owned));
+        let words = search_terms(&text);
         if words.is_empty() {
             return Err("no words given");
         }
-        return Ok((Command::Find { chat, words }, None));
+        return Ok((Command::Find { chat, words, is_all: input.all }, None));
     }
     if let Some(task) = input.upkeep {
         let task = match task {

@@ -252,7 +252,7 @@ impl<S: Service> PageServer<S> {
             if !is_lean {
                 page.unsent.extend(over.iter().flat_map(|&number| page_json::over(at, number)));
             }
-            if matches!(event, SessionEvent::Over(_)) {
+            if matches!(event, SessionEvent::Over(_) | SessionEvent::Bell) {
                 continue;
             }
             let numbers =

@@ -19,6 +19,7 @@ pub(super) fn command(own: &[GroupName], command: Command) -> Command {
         | Command::Members { group }
         | Command::Why { group }
         | Command::Leave { group }
+        | Command::Unpin { group }
         | Command::People(PeopleCommand::Manage(group, Management::Title(_))) => {
             group.is_some_and(|group| own.contains(&group))
         }
@@ -87,6 +88,7 @@ pub(super) fn event(own: &[GroupName], home: &Path, mut event: SessionEvent) -> 
         | SessionEvent::Amended { .. }
         | SessionEvent::Named { .. }
         | SessionEvent::Titled { .. }
+        | SessionEvent::Pinned { .. }
         | SessionEvent::Held { .. }
         | SessionEvent::Info { .. }
         | SessionEvent::Progress { .. }
@@ -105,6 +107,7 @@ fn is_for_visitors(own: &[GroupName], notice: &Notice) -> bool {
         | Notice::MergeRefused { group }
         | Notice::HistoryGap { group } => own.contains(group),
         Notice::People(_)
+        | Notice::Pinning { .. }
         | Notice::Progress { .. }
         | Notice::Alerts { .. }
         | Notice::AlertChoices(_)

@@ -11,7 +11,7 @@ use std::cell::{RefCell, RefMut};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use decury::base::id::{MessageId, UserName};
+use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::identity::UserSecret;
 use decury_model::messages::rows::Receipt;
@@ -87,12 +87,15 @@ impl NodeDisk {
 
     /// Returns the latest messages of a conversation, oldest first.
     pub fn messages(&self, chat: Chat) -> Vec<HistoryEntry> {
-        let query = HistoryQuery {
-            chats: vec![chat],
-            last: HISTORY_QUERY_MAX,
-            part: HistoryPart::Latest,
-            hidden: Vec::new(),
-        };
+        self.history(chat, HistoryPart::Latest)
+    }
+
+    pub fn pinned(&self, group: GroupName) -> Option<HistoryEntry> {
+        self.history(Chat::Group(group), HistoryPart::Pinned).pop()
+    }
+
+    fn history(&self, chat: Chat, part: HistoryPart) -> Vec<HistoryEntry> {
+        let query = HistoryQuery { chats: vec![chat], last: HISTORY_QUERY_MAX, part, hidden: Vec::new() };
         let replies = self.0.borrow_mut().run(&[(0, StoreTask::Query(query))]);
         match replies.expect("a readable database").pop() {
             Some(StoreReply::History(Ok(Some((_, messages))))) => messages,

@@ -24,6 +24,10 @@ impl Batch<'_> {
         let earlier_answers = self.answers.len();
         let mut synced = Vec::new();
         for (message, times) in &accepted.messages {
+            // A line that comes in its view precedes its pin.
+            if origin.is_caught_up() || payload::hidden(chat, &message.payload).is_some() {
+                self.watch_pin(chat)?;
+            }
             self.note_private(accepted, message)?;
             match (origin, self.add_message(accepted, message, *times)?) {
                 (Origin::Synced { .. }, true) => synced.push(message.id),
@@ -135,7 +139,7 @@ impl Batch<'_> {
         }
         let (incarnation, joined, count) = id_columns(id);
         let (from, text) = (message.from.as_str(), &message.payload[..]);
-        let target = amended(chat, message);
+        let target = Amends::of(chat, message);
         let row = params![
             place,
             incarnation,
@@ -149,7 +153,7 @@ impl Batch<'_> {
             message.proven,
             proof_column(message.proof.as_deref()),
             written.map(u64::cast_signed),
-            amends_column(target),
+            target.column(),
             placement_column(origin),
             sort_time,
             correspondent,
@@ -162,7 +166,7 @@ impl Batch<'_> {
         stored.last += 1;
         stored.bytes += MESSAGE_COST + (text.len() + clock.len()) as u64;
         stored.highest = stored.highest.max(sort_time);
-        stored.has_amendments |= target.is_some();
+        stored.has_amendments |= matches!(target, Amends::Message(_));
         let (number, has_amendments) = (stored.number, stored.has_amendments);
         // A line has the time of this computer, whose clock may be ahead of the author's.
         if is_live && stored.highest_line >= sort_time {
@@ -171,13 +175,15 @@ impl Batch<'_> {
             self.execute(sql, [number, sort_time])?;
         }
         if let Origin::Live(delivery) = origin
-            && target.is_none()
+            && target == Amends::IsLine
             && group_codec::subscription(text).is_none()
         {
             self.mark_first_of_view(chat, (sort_time, place), delivery.opens_view)?;
         }
-        if let Some(original) = target.unwrap_or(Some(id)).filter(|_| has_amendments) {
-            self.review(chat, original, id)?;
+        match target {
+            Amends::Message(original) => self.review(chat, original, id)?,
+            Amends::IsLine if has_amendments => self.review(chat, id, id)?,
+            Amends::IsLine | Amends::Pin | Amends::Nothing => {}
         }
         Ok(true)
     }
@@ -239,6 +245,7 @@ impl Batch<'_> {
 
     /// Gives an author the name of the person whose key it has. Its amendments of that person's messages have been void so far.
     pub(super) fn rename_author(&mut self, chat: Chat, marked: UserName, to: UserName) -> Result<(), Error> {
+        self.watch_pin(chat)?;
         let talk = self.created(chat)?;
         let sql = "SELECT incarnation, joined, count, number, text FROM messages \
             WHERE number >> 40 = ? AND sender = ? AND amends = '' ORDER BY number";
@@ -262,6 +269,7 @@ impl Batch<'_> {
 
     /// Names the author of all that a key has written.
     pub(super) fn attribute(&mut self, chat: Chat, key: UserKey, to: UserName) -> Result<(), Error> {
+        self.watch_pin(chat)?;
         let Some(talk) = self.talk(chat)? else { return Ok(()) };
         let sql = format!(
             "UPDATE messages SET sender = ?1 WHERE number >> 40 = ?2 AND sender != ?1 AND {SIGNED_BY}"
@@ -302,14 +310,10 @@ impl Batch<'_> {
         if payload::is_erased(chat, &text) {
             return Ok(());
         }
-        let target = amended(chat, message);
+        let target = Amends::of(chat, message);
         let sql = "UPDATE messages SET text = ?, proof = ?, amends = ?, proven = 1 WHERE number = ?";
-        let row = params![
-            &message.payload[..],
-            proof_column(message.proof.as_deref()),
-            amends_column(target),
-            number
-        ];
+        let row =
+            params![&message.payload[..], proof_column(message.proof.as_deref()), target.column(), number];
         talk.execute(sql, row)?;
         match self.offers().of_message(number)? {
             // The offer keeps its number, and may now count as the user's own.
@@ -330,11 +334,11 @@ impl Batch<'_> {
         }
         let stored = self.stored(chat)?;
         stored.bytes = (stored.bytes + message.payload.len() as u64).saturating_sub(text.len() as u64);
-        stored.has_amendments |= target.is_some();
+        stored.has_amendments |= matches!(target, Amends::Message(_));
         // An unproven withdrawal of a proven message has had no effect so far.
         match target {
-            Some(Some(original)) => self.review(chat, original, message.id),
-            _ => Ok(()),
+            Amends::Message(original) => self.review(chat, original, message.id),
+            Amends::IsLine | Amends::Pin | Amends::Nothing => Ok(()),
         }
     }
 }
@@ -349,14 +353,32 @@ fn placement_column(origin: Origin) -> u8 {
     }
 }
 
-/// Returns `None` for a line of the conversation, and otherwise the message that this one amends, if any.
-fn amended(chat: Chat, message: &StoredMessage) -> Option<Option<MessageId>> {
-    payload::hidden(chat, &message.payload).map(|extra| match extra {
-        Extra::Amendment(amendment) => Some(amendment.target),
-        _ => None,
-    })
+/// What a stored message changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Amends {
+    /// It is a line of the conversation. All others are hidden.
+    IsLine,
+    Message(MessageId),
+    Pin,
+    Nothing,
 }
 
-fn amends_column(amended: Option<Option<MessageId>>) -> Option<String> {
-    amended.map(|target| target.map(|id| id.to_string()).unwrap_or_default())
+impl Amends {
+    fn of(chat: Chat, message: &StoredMessage) -> Amends {
+        match payload::hidden(chat, &message.payload) {
+            None => Amends::IsLine,
+            Some(Extra::Amendment(amendment)) => Amends::Message(amendment.target),
+            Some(Extra::Pin(_)) if chat.group().is_some() => Amends::Pin,
+            Some(_) => Amends::Nothing,
+        }
+    }
+
+    fn column(self) -> Option<String> {
+        match self {
+            Amends::IsLine => None,
+            Amends::Message(id) => Some(id.to_string()),
+            Amends::Pin => Some("pin".to_owned()),
+            Amends::Nothing => Some(String::new()),
+        }
+    }
 }

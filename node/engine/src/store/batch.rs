@@ -13,6 +13,7 @@ use decury_model::people::person::KnownUser;
 use decury_model::people::retirement::{Recantation, Retirement};
 use decury_model::records::files::FileRecord;
 use decury_model::records::journal_record::{ErasedOn, KNOWN_PEERS_MAX, PeerAddress, UnsentLine};
+use decury_model::records::pin::Pin;
 use decury_model::{Chat, JournalRecord, Person, StoreReply, StoreTask};
 use rusqlite::{CachedStatement, Error, Params, ToSql, Transaction, params};
 
@@ -22,7 +23,7 @@ use super::reading::{self, Talk};
 use super::row::{COUNT_BITS, chat_key, encoded_column, id_columns, number, time_column};
 use super::search::Search;
 use super::sweeping::{Sweep, TRACES, WITHDRAWN};
-use super::{comparing, limit, receipts, restoring, rows, serving};
+use super::{comparing, limit, receipts, restoring, rows, serving, unread};
 
 /// The number of conversations whose rows are cached.
 const CACHED_MAX: usize = 256;
@@ -84,6 +85,8 @@ pub(super) struct Batch<'a> {
     /// The time of the last task.
     pub(super) at: i64,
     pub(super) answers: Vec<StoreReply>,
+    /// The pins that may have changed, as they were before.
+    pub(super) pins: BTreeMap<GroupName, Option<Pin>>,
 }
 
 impl<'a> Batch<'a> {
@@ -99,7 +102,16 @@ impl<'a> Batch<'a> {
         if cache.rows.len() > CACHED_MAX {
             cache.rows.clear();
         }
-        Ok(Batch { transaction, insert, me, history, cache, at: 0, answers: Vec::new() })
+        Ok(Batch {
+            transaction,
+            insert,
+            me,
+            history,
+            cache,
+            at: 0,
+            answers: Vec::new(),
+            pins: BTreeMap::new(),
+        })
     }
 
     /// Executes all tasks. If deleted messages are still stored, it also goes through a slice of so many.
@@ -150,10 +162,10 @@ impl<'a> Batch<'a> {
                 &StoreTask::Receipts(id) => {
                     StoreReply::Receipts(receipts::of(db, id)?, receipts::message(db, id)?)
                 }
-                StoreTask::Unread(chat, ids, hidden) => {
-                    let unread = self.talk(*chat)?.map(|talk| talk.unread_among(ids, hidden)).transpose()?;
-                    let (ids, latest) = unread.unwrap_or_default();
-                    StoreReply::Unread(*chat, ids, latest.map(Box::new))
+                StoreTask::Alerts(query) => {
+                    let answer =
+                        self.talk(query.chat)?.map(|talk| unread::alerts(talk, query)).transpose()?;
+                    StoreReply::Alerts(query.chat, Box::new(answer.unwrap_or_default()))
                 }
                 StoreTask::Backlog(group, user, ids) => {
                     StoreReply::Backlog(*group, *user, Ok(self.created(Chat::Group(*group))?.backlog(ids)?))
@@ -182,6 +194,7 @@ impl<'a> Batch<'a> {
             let answer = self.offers().answer(query)?;
             self.answers.insert(place, StoreReply::Files(query.clone(), Ok(answer)));
         }
+        self.report_pins()?;
         if self.answers.iter().any(withdraws) {
             self.execute("INSERT OR IGNORE INTO facts VALUES (?, unixepoch())", [WITHDRAWN])?;
         }
@@ -191,6 +204,7 @@ impl<'a> Batch<'a> {
     /// Goes through the next slice of a deletion, if there is one. Returns its conversation if that has lost a message.
     fn sweep(&mut self, slice: u64) -> Result<Option<Chat>, Error> {
         let Some(sweep) = Sweep::any(self.transaction)? else { return Ok(None) };
+        self.watch_pin(sweep.talk.chat)?;
         if !sweep.advance(slice)? {
             return Ok(None);
         }
@@ -291,7 +305,10 @@ impl<'a> Batch<'a> {
             JournalRecord::LimitAnnounced { limit } => self.set_fact("history", Some(limit.cast_signed())),
             JournalRecord::Bound { port } => self.set_fact("port", Some(port)),
             JournalRecord::Accepted(accepted) => self.accept(accepted),
-            JournalRecord::Moved(chat, moved) => self.created(*chat)?.set_times(moved),
+            JournalRecord::Moved(chat, moved) => {
+                self.watch_pin(*chat)?;
+                self.created(*chat)?.set_times(moved)
+            }
             JournalRecord::Erased(chat, erasure, place) => self.erased(*chat, erasure, *place),
             JournalRecord::ErasuresReported => self.execute(
                 "UPDATE talks SET unreported_erasure = NULL WHERE number NOT IN (SELECT talk FROM sweeps)",
@@ -528,6 +545,7 @@ impl<'a> Batch<'a> {
     /// group's messages. The last known number of each member stays: a member is never in both groups, and members of
     /// the former group may return.
     fn joined(&mut self, group: GroupName, order: Order, key: Option<GroupKey>) -> Result<(), Error> {
+        self.watch_pin(Chat::Group(group))?;
         let &mut StoredChat { number, last, .. } = self.stored(Chat::Group(group))?;
         let key = key.map(GroupKey::to_bytes);
         let sql = "DELETE FROM roster WHERE talk IN
@@ -579,7 +597,7 @@ impl<'a> Batch<'a> {
                 let sql = "INSERT OR IGNORE INTO talks (kind, name) VALUES (?, ?)";
                 self.transaction.execute(sql, params![kind, name])?;
                 let sql = "SELECT number, last, bytes,
-                           EXISTS (SELECT 1 FROM messages WHERE messages.number >> 40 = +talks.number AND amends > ''),
+                           EXISTS (SELECT 1 FROM messages WHERE messages.number >> 40 = +talks.number AND amends > '' AND amends < 'pin'),
                            max(erased, (SELECT coalesce(max(sort_time), 0) FROM messages WHERE messages.number >> 40 = +talks.number)),
                            (SELECT coalesce(max(sort_time), 0) FROM lines WHERE message >> 40 = +talks.number)
                            FROM talks WHERE kind = ? AND name = ?";

@@ -84,6 +84,10 @@ pub(super) fn compare(talk: Option<Talk<'_>>, comparison: &Comparison) -> Result
             let end = floor.max(difference.horizon);
             difference.wanted = talk.map(|talk| talk.standing_before(end)).transpose()?.unwrap_or_default();
         }
+        Theirs::Pinned(listed) => {
+            let all = || Ok(listed.iter().map(|listed| listed.id).collect());
+            difference.wanted = talk.map_or_else(all, |talk| talk.lacking_of_pin(listed))?;
+        }
         Theirs::Withdrawn(ids) => {
             difference.wanted = talk.map(|talk| talk.standing_among(ids)).transpose()?.unwrap_or_default();
         }
@@ -121,10 +125,27 @@ impl Talk<'_> {
         Ok(hash.finish(span.from))
     }
 
-    fn listed(self, id: MessageId) -> Result<Option<Listed>, Error> {
+    pub(super) fn listed(self, id: MessageId) -> Result<Option<Listed>, Error> {
         self.message(id, "sort_time, written", |row| {
             Ok(Listed { id, sort_time: number(row, 0)?, written: optional_number(row, 1)? })
         })
+    }
+
+    /// Returns what this store lacks of another one's pin, unless it has a later pin. No horizon limits that, but a deletion does.
+    fn lacking_of_pin(self, listed: &[Listed]) -> Result<Vec<MessageId>, Error> {
+        let is_outdated = self.last_pin()?.zip(listed.first()).is_some_and(|(own, theirs)| {
+            own.pin.id != theirs.id && own.place > Place::of(theirs.sort_time, theirs.id)
+        });
+        let mut lacking = Vec::new();
+        for &Listed { id, .. } in listed {
+            if is_outdated || self.is_erased(id)? {
+                break;
+            }
+            if self.listed(id)?.is_none() {
+                lacking.push(id);
+            }
+        }
+        Ok(lacking)
     }
 
     /// Returns the latest lines before a sort time that are not withdrawn.

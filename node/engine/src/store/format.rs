@@ -30,6 +30,7 @@ pub const FORMAT: FileFormat = FileFormat {
         include_str!("formats/to-23.sql"),
         include_str!("formats/to-24.sql"),
         include_str!("formats/to-25.sql"),
+        include_str!("formats/to-26.sql"),
     ],
 };
 

@@ -22,7 +22,7 @@ fn found(messages: &[(u64, &str, &str)], word: &str, last: usize) -> Vec<String>
     let StoreReply::Found(Ok(found)) = answer(&mut database, &(0, StoreTask::Search(query))) else {
         panic!()
     };
-    found.iter().map(|found| found.message.text.safe().into_owned()).collect()
+    found.messages.iter().map(|found| found.message.text.safe().into_owned()).collect()
 }
 
 #[test]

@@ -42,6 +42,9 @@ mod offers;
 #[cfg(test)]
 mod opening_tests;
 mod passing_on;
+mod pinning;
+#[cfg(test)]
+mod pinning_tests;
 mod place;
 mod read_marks;
 mod reading;
@@ -65,6 +68,7 @@ mod thread;
 mod transcript;
 mod trimming;
 mod trouble;
+mod unread;
 mod unsaved;
 mod wiping;
 mod worker;

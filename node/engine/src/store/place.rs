@@ -5,6 +5,8 @@ use std::ops::Range;
 use decury::base::id::{Incarnation, MemberId, MessageId};
 use rusqlite::{Error, Row};
 
+use super::row::{id_columns, time_column};
+
 /// The columns by which messages are ordered for reading.
 pub(super) const PLACE: &str = "sort_time, incarnation, joined, count";
 
@@ -19,6 +21,11 @@ impl Place {
     /// Reads the columns of [`PLACE`].
     pub(super) fn of_message(row: &Row<'_>, first: usize) -> Result<Place, Error> {
         Ok(Place([row.get(first)?, row.get(first + 1)?, row.get(first + 2)?, row.get(first + 3)?]))
+    }
+
+    pub(super) fn of(sort_time: u64, id: MessageId) -> Place {
+        let (incarnation, joined, count) = id_columns(id);
+        Place([time_column(sort_time), incarnation, joined.into(), count])
     }
 
     pub(super) fn of_line(sort_time: i64, number: i64) -> Place {

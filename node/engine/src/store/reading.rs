@@ -17,7 +17,7 @@ use super::place::{PLACE, Place, Stretch};
 use super::row::{BY_ID, COUNT_BITS, ENTRY, bytes, chat, chat_key, entry, id_columns, message_id, parsed};
 
 /// The most bytes of text in one answer.
-const HISTORY_QUERY_BYTES: usize = 8 * 1024 * 1024;
+pub(super) const HISTORY_QUERY_BYTES: usize = 8 * 1024 * 1024;
 
 #[derive(Clone, Copy)]
 pub(super) struct Talk<'a> {
@@ -161,6 +161,7 @@ impl<'a> Talk<'a> {
     fn read(self, query: &HistoryQuery) -> Result<Option<Vec<HistoryEntry>>, Error> {
         // A program that follows a conversation must also get the messages that are late.
         let (stretch, next_to) = match query.part {
+            HistoryPart::Pinned => return Ok(Some(Vec::from_iter(self.pinned(&query.hidden)?))),
             HistoryPart::Latest => (Some(Stretch::UpTo(Place::END)), None),
             HistoryPart::Before(id) => (self.place(id)?.map(Stretch::UpTo), Some(id)),
             HistoryPart::After(id) => {

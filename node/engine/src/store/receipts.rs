@@ -29,8 +29,8 @@ pub(super) fn of(db: &Connection, id: MessageId) -> Result<BTreeMap<UserName, Re
 /// Returns that message, if it is a line.
 pub(super) fn message(db: &Connection, id: MessageId) -> Result<Option<Box<HistoryEntry>>, Error> {
     for talk in Talk::all(db)? {
-        if let Some((_, line)) = talk.find(id)? {
-            return Ok(line.map(Box::new));
+        if let Some((_, line)) = talk.shown(id, &[])? {
+            return Ok(Some(Box::new(line)));
         }
     }
     Ok(None)

@@ -27,6 +27,7 @@ use rusqlite::types::Type;
 use rusqlite::{Connection, Error, OptionalExtension as _, Row, params};
 
 use super::offers::Offers;
+use super::place::Stretch;
 use super::reading::Talk;
 use super::row::{
     BACKFILLED, ENTRY, bytes, chat, decoded, entry, list, message_id, number, optional_number, parsed,
@@ -133,9 +134,7 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
             Ok((parsed(row, 3)?, message_id(row)?))
         })?,
         unshown: unshown(db, me)?,
-        read: list(db, "SELECT kind, name, read FROM talks WHERE read IS NOT NULL", |row| {
-            Ok((chat(row, 0)?, parsed(row, 2)?))
-        })?,
+        read: last_read(db)?,
         files: Offers { db, me }.restored()?,
         unsent_files: Offers { db, me }.unsent()?,
         last_file: db.query_row(FACT, ["last_file"], |row| row.get(0)).optional()?.unwrap_or(0),
@@ -272,6 +271,19 @@ fn people(db: &Connection) -> Result<Vec<Person>, Error> {
             page_seen_at: number(row, 9)?,
         })
     })
+}
+
+/// Returns the last message that the user has read in each conversation. The read mark may stand at an amendment behind it.
+fn last_read(db: &Connection) -> Result<BTreeMap<Chat, MessageId>, Error> {
+    let mut read = BTreeMap::new();
+    for talk in Talk::all(db)? {
+        let Some(mark) = talk.read_mark()? else { continue };
+        talk.scan(&Stretch::ArrivedLast(talk.whole().start..mark + 1), &[], |_, _, line| {
+            read.insert(talk.chat, line.id);
+            false
+        })?;
+    }
+    Ok(read)
 }
 
 fn retirements(db: &Connection) -> Result<Vec<Retirement>, Error> {

@@ -1,29 +1,24 @@
-//! The timeline's part of the store: system lines, windows and unread counts.
+//! The timeline's part of the store: system lines and windows.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 
-use decury::base::id::{MessageId, UserName};
-use decury_model::groups::invitation_line::is_follow_text;
-use decury_model::messages::rows::{Key, Position, SystemLine, UNREAD_MAX};
-use decury_model::records::journal_record::HistoryEntry;
-use decury_model::session::row_query::{MessageRow, Row, RowAnswer, RowQuery, Rows, UnreadMessage};
+use decury::base::id::MessageId;
+use decury_model::messages::rows::{Key, Position, SystemLine};
+use decury_model::session::row_query::{MessageRow, Row, RowAnswer, RowQuery, Rows};
 use decury_model::timeline::member_lines::{self, LineFilter};
 use rusqlite::{Error, OptionalExtension as _, params};
 
 use super::offers::Offers;
 use super::place::{Place, Stretch};
-use super::read_marks::ReadMarks;
 use super::reading::Talk;
-use super::row::number;
+use super::row::{message_id, number};
+use super::unread::Reader;
 
 /// The items, and the bytes of text, on each side of a position.
 const REACH_MAX: usize = 300;
 const REACH_BYTES: usize = 1 << 20;
 /// The number of system lines in a conversation.
 const LINES_MAX: i64 = 10_000;
-/// The number of latest rows among which unread messages count.
-const COUNTED_MAX: i64 = 10_000;
 
 pub(super) fn read(offers: Offers<'_>, query: &RowQuery) -> Result<RowAnswer, Error> {
     let (db, mut answer) = (offers.db, RowAnswer::default());
@@ -34,7 +29,10 @@ pub(super) fn read(offers: Offers<'_>, query: &RowQuery) -> Result<RowAnswer, Er
     }
     for talk in Talk::all(db)? {
         if query.counted.as_ref().is_none_or(|chats| chats.contains(&talk.chat)) && talk.has_begun()? {
-            answer.unread.insert(talk.chat, talk.unread(query)?);
+            answer.unread.insert(talk.chat, Reader::new(talk, &query.me, &query.hidden)?.unread()?);
+            if let Some(entry) = talk.pinned(&query.hidden)? {
+                answer.pinned.insert(talk.chat, entry.quote(|mark| talk.knows_mark(mark)));
+            }
             let latest = talk.latest(1, &query.hidden, |entry| entry.text.announcement.is_none())?;
             if let Some(entry) = latest.first() {
                 let quote = entry.quote(|mark| talk.knows_mark(mark));
@@ -43,11 +41,6 @@ pub(super) fn read(offers: Offers<'_>, query: &RowQuery) -> Result<RowAnswer, Er
         }
     }
     Ok(answer)
-}
-
-/// Whether a message can be unread.
-fn counts(line: &HistoryEntry) -> bool {
-    !line.text.is_withdrawn() && line.text.announcement.is_none()
 }
 
 pub(super) fn line_column(line: &SystemLine) -> Result<String, Error> {
@@ -125,9 +118,10 @@ impl Talk<'_> {
         let has_end = below.is_none() && end == Place::END;
         let within = found.into_iter().filter(|(place, _)| (first..end).contains(place));
         let mut rows: Vec<Row> = within.map(|(_, row)| row).collect();
+        let reader = Reader::new(self, &query.me, &query.hidden)?;
         for row in &mut rows {
             let Row::Message(row) = row else { continue };
-            self.add_quote(&mut row.entry, &query.hidden)?;
+            row.is_for_me = reader.is_for_me(&mut row.entry)?;
             if query.me.is(row.entry.from) {
                 if row.entry.text.is_edited() {
                     row.edit = row.entry.original(self.chat).latest_edit(self.amendments(row.entry.id)?);
@@ -143,7 +137,16 @@ impl Talk<'_> {
             latest = Some(entry.id);
             false
         })?;
-        Ok(Rows { rows, has_start, has_end, latest })
+        let latest_amendment = latest.map(|id| self.last_amendment_after(id)).transpose()?.flatten();
+        Ok(Rows { rows, has_start, has_end, latest, latest_amendment })
+    }
+
+    fn last_amendment_after(self, id: MessageId) -> Result<Option<MessageId>, Error> {
+        let row: Option<i64> = self.message(id, "number", |row| row.get(0))?;
+        let sql =
+            "SELECT incarnation, joined, count FROM messages WHERE number > ? AND number < ? AND amends > ''
+                   ORDER BY number DESC";
+        self.db.prepare_cached(sql)?.query_row(params![row, self.whole().end], message_id).optional()
     }
 
     /// Returns the lines that screens show. That depends on the lines before, so it reads them all.
@@ -182,74 +185,24 @@ impl Talk<'_> {
                 beyond = Some(place);
                 return false;
             }
-            let row = MessageRow { entry, placement, edit: None, receipts: BTreeMap::new(), file: None };
+            let row = MessageRow {
+                entry,
+                placement,
+                edit: None,
+                receipts: BTreeMap::new(),
+                file: None,
+                is_for_me: false,
+            };
             rows.insert(place, Row::Message(Box::new(row)));
             true
         })?;
         Ok(beyond)
     }
-
-    /// Returns the rows that can be unread, and what the user has read.
-    fn unread_bounds(self) -> Result<(Range<i64>, ReadMarks), Error> {
-        let marks = self.read_marks()?;
-        let mut rows = self.whole();
-        rows.start += (self.column::<i64>("last")? - COUNTED_MAX).max(0);
-        if let Some(read) = marks.row {
-            rows.start = rows.start.max(read + 1);
-        }
-        Ok((rows, marks))
-    }
-
-    /// Returns the unread ones among these messages, and the last of them.
-    pub(super) fn unread_among(
-        self,
-        ids: &[MessageId],
-        hidden: &[UserName],
-    ) -> Result<(Vec<MessageId>, Option<HistoryEntry>), Error> {
-        let (rows, marks) = self.unread_bounds()?;
-        let (mut unread, mut latest) = (Vec::new(), None);
-        for &id in ids {
-            let Some(((number, line), place)) = self.shown(id, hidden)?.zip(self.place(id)?) else {
-                continue;
-            };
-            if rows.contains(&number) && !marks.has_elsewhere(place.sort_time(), id) && counts(&line) {
-                unread.push(id);
-                latest = latest.filter(|(later, _)| *later > place).or(Some((place, line)));
-            }
-        }
-        Ok((unread, latest.map(|(_, line)| line)))
-    }
-
-    fn unread(self, query: &RowQuery) -> Result<Vec<UnreadMessage>, Error> {
-        let (rows, marks) = self.unread_bounds()?;
-        let mut found = Vec::new();
-        self.scan(&Stretch::ArrivedLast(rows), &query.hidden, |place, _, entry| {
-            if counts(&entry) && !query.me.is(entry.from) && !marks.has_elsewhere(place.sort_time(), entry.id)
-            {
-                let is_mention = query.me.is_mentioned(entry.from, &entry.text);
-                let invitation = match entry.text.invitation() {
-                    // A continuation has a question of its own.
-                    Some(line) if !is_follow_text(entry.text.safe().as_bytes()) => Some(Box::new(line)),
-                    _ => None,
-                };
-                found.push((place, entry.id, is_mention, invitation));
-            }
-            found.len() < UNREAD_MAX
-        })?;
-        let mut places: Vec<Place> = found.iter().map(|(place, ..)| *place).collect();
-        places.sort_unstable();
-        let mut unread = Vec::new();
-        for (place, id, is_mention, invitation) in found.into_iter().rev() {
-            let rank = places.partition_point(|other| *other < place);
-            unread.push(UnreadMessage { id, rank, is_mention, invitation });
-        }
-        Ok(unread)
-    }
 }
 
 #[cfg(test)]
 mod tests {
-    use decury_model::messages::rows::{MessageRange, Receipt};
+    use decury_model::messages::rows::{MessageRange, Receipt, UNREAD_MAX};
     use decury_model::session::mentions::Me;
     use decury_model::session::sample;
     use decury_model::{Chat, JournalRecord, Names};

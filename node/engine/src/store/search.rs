@@ -14,12 +14,12 @@ use std::ops::Range;
 use bytes::Bytes;
 use decury::base::id::MessageId;
 use decury_model::payload::extra::Extra;
-use decury_model::records::journal_record::{FoundMessage, HistoryEntry, SearchQuery};
-use decury_model::{Amendment, Change, Chat, Sieve, fold, payload, timeline};
+use decury_model::records::journal_record::{FoundMessage, HistoryEntry, Matches, SearchQuery};
+use decury_model::{Amendment, Change, Chat, Sieve, has_terms, payload, timeline};
 use rusqlite::{Connection, Error, Row, params_from_iter};
 
 use super::place::{PLACE, Place, Stretch};
-use super::reading::Talk;
+use super::reading::{HISTORY_QUERY_BYTES, Talk};
 
 /// The work in one slice, counted in bytes of text. It is enough for about 2,000 ordinary messages.
 pub(super) const SLICE_COST: usize = 512 * 1024;
@@ -93,7 +93,7 @@ impl Search {
     }
 
     /// Reads one slice. After the last one, returns the latest messages that match, oldest first.
-    pub(super) fn advance(&mut self, db: &Connection) -> Result<Option<Vec<FoundMessage>>, Error> {
+    pub(super) fn advance(&mut self, db: &Connection) -> Result<Option<Matches>, Error> {
         self.cost = 0;
         while self.cost < SLICE_COST {
             let Some(mut cursor) = self.cursors.pop() else { return self.results(db).map(Some) };
@@ -114,7 +114,7 @@ impl Search {
     }
 
     /// Reads all remaining slices at once.
-    pub(super) fn finish(mut self, db: &Connection) -> Result<Vec<FoundMessage>, Error> {
+    pub(super) fn finish(mut self, db: &Connection) -> Result<Matches, Error> {
         loop {
             if let Some(found) = self.advance(db)? {
                 return Ok(found);
@@ -195,7 +195,8 @@ impl Search {
         {
             cursor.add(&line);
         }
-        Ok(if cursor.hits.len() < self.query.last { cursor.stage } else { SearchStage::Done })
+        // One more match shows that the list is cut.
+        Ok(if cursor.hits.len() <= self.query.last { cursor.stage } else { SearchStage::Done })
     }
 
     /// Returns a message's row number, and the message as it is shown now, if that has all words.
@@ -203,29 +204,31 @@ impl Search {
         self.cost += 2 * STATEMENT_COST;
         Ok(talk.shown(id, &self.query.hidden)?.filter(|(_, line)| {
             self.cost += line.text.size();
-            let folded = fold(&line.text.safe());
-            !line.text.is_withdrawn() && self.query.words.iter().all(|word| folded.contains(word.as_str()))
+            !line.text.is_withdrawn() && has_terms(&line.text.safe(), &self.query.words)
         }))
     }
 
     /// Reads the latest matches again, and returns those that still match.
-    fn results(&mut self, db: &Connection) -> Result<Vec<FoundMessage>, Error> {
+    fn results(&mut self, db: &Connection) -> Result<Matches, Error> {
         // A group may have been renamed meanwhile.
         let talks = Talk::all(db)?;
-        let mut found = Vec::new();
+        let mut found = Matches::default();
+        let mut bytes = 0;
         self.hits.sort_by_key(|hit| Reverse(hit.at));
         for hit in std::mem::take(&mut self.hits) {
-            if found.len() < self.query.last
-                && let Some(&talk) = talks.iter().find(|talk| talk.number == hit.talk)
-                && let Some((_, mut message)) = self.matching(talk, hit.id)?
-            {
-                talk.add_quote(&mut message, &self.query.hidden)?;
-                let text = message.text.without_marks(|mark| talk.knows_mark(mark));
-                let excerpt = timeline::excerpt(&text, &self.query.words);
-                found.push(FoundMessage { chat: talk.chat, message, excerpt });
+            let Some(&talk) = talks.iter().find(|talk| talk.number == hit.talk) else { continue };
+            let Some((_, mut message)) = self.matching(talk, hit.id)? else { continue };
+            bytes += message.text.size();
+            if found.messages.len() == self.query.last || bytes > HISTORY_QUERY_BYTES {
+                found.has_more = true;
+                break;
             }
+            talk.add_quote(&mut message, &self.query.hidden)?;
+            let text = message.text.without_marks(|mark| talk.knows_mark(mark));
+            let excerpt = timeline::excerpt(&text, &self.query.words);
+            found.messages.push(FoundMessage { chat: talk.chat, message, excerpt });
         }
-        found.reverse();
+        found.messages.reverse();
         Ok(found)
     }
 }

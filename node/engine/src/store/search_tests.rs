@@ -9,7 +9,7 @@ use decury::endpoint::StoredMessage;
 use decury_model::messages::times::Times;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::group_codec;
-use decury_model::records::journal_record::{FoundMessage, HistoryEntry, SearchQuery};
+use decury_model::records::journal_record::{FoundMessage, HistoryEntry, Matches, SearchQuery};
 use decury_model::session::sample;
 use decury_model::{
     Amendment, Change, Chat, FileHash, FileNote, FileOffer, JournalRecord, Origin, StoreTask, fold,
@@ -71,7 +71,7 @@ pub(super) fn amended(needle: u64, change: Change) -> JournalRecord {
 }
 
 /// Searches by decoding and folding every line.
-fn by_definition(db: &Connection, query: &SearchQuery) -> Vec<FoundMessage> {
+fn by_definition(db: &Connection, query: &SearchQuery) -> Matches {
     let has_all_words = |line: &HistoryEntry| {
         let folded = fold(&line.text.safe());
         !line.text.is_withdrawn() && query.words.iter().all(|word| folded.contains(word.as_str()))
@@ -79,7 +79,7 @@ fn by_definition(db: &Connection, query: &SearchQuery) -> Vec<FoundMessage> {
     let mut found = Vec::new();
     for talk in Talk::all(db).unwrap().into_iter().rev() {
         let mut at = u64::MAX;
-        for mut message in talk.latest(query.last, &query.hidden, has_all_words).unwrap() {
+        for mut message in talk.latest(query.last + 1, &query.hidden, has_all_words).unwrap() {
             at = at.min(message.at);
             talk.add_quote(&mut message, &query.hidden).unwrap();
             let excerpt = decury_model::timeline::excerpt(&message.text, &query.words);
@@ -87,7 +87,8 @@ fn by_definition(db: &Connection, query: &SearchQuery) -> Vec<FoundMessage> {
         }
     }
     found.sort_by_key(|(at, _)| Reverse(*at));
-    found.into_iter().take(query.last).rev().map(|(_, found)| found).collect()
+    let has_more = found.len() > query.last;
+    Matches { messages: found.into_iter().take(query.last).rev().map(|(_, found)| found).collect(), has_more }
 }
 
 fn random_words(rng: &mut Rng, most: u64) -> String {
@@ -142,7 +143,7 @@ fn a_search_finds_the_same_as_decoding_and_folding_every_line() {
             query.hidden.extend(rng.chance(1, 2).then(|| name::<UserName>("eve")));
             let found = Search::start(db, query.clone()).unwrap().finish(db).unwrap();
             assert_eq!(found, by_definition(db, &query), "seed {seed}, {query:?}");
-            hits += found.len();
+            hits += found.messages.len();
         }
     }
     assert!(hits as u64 > 50 * rounds, "only {hits} hits were compared");
@@ -153,7 +154,7 @@ fn a_search_finds_the_same_as_decoding_and_folding_every_line() {
 fn no_message_is_lost_or_repeated_between_slices() {
     let db = &haystack().connection;
     let found = Search::start(db, search_for("h")).unwrap().finish(db).unwrap();
-    assert!(found.iter().map(|found| found.message.id.count).eq(1..=45));
+    assert!(found.messages.iter().map(|found| found.message.id.count).eq(1..=45));
 }
 
 #[test]
@@ -164,5 +165,5 @@ fn a_search_leaves_out_what_is_deleted_edited_away_or_added_meanwhile() {
     assert_eq!(search.advance(&database.connection).unwrap(), None);
     write(&mut database, [amended(1, Change::Unsend), amended(2, Change::Edit("pin".into()))]);
     let found = search.finish(&database.connection).unwrap();
-    assert_eq!(Vec::from_iter(found.iter().map(|found| found.message.id)), [id(1, 1, 3)]);
+    assert_eq!(Vec::from_iter(found.messages.iter().map(|found| found.message.id)), [id(1, 1, 3)]);
 }

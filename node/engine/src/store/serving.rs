@@ -1,5 +1,5 @@
-//! Answers the queries of another store. Nothing below the asker's floor leaves this one, except for
-//! withdrawals, which have no text. Nor does a private message that was exchanged with another person's key.
+//! Answers the queries of another store. Nothing below the asker's floor leaves this one, except for withdrawals, which have
+//! no text, and the pinned message. Nor does a private message that was exchanged with another person's key.
 
 use std::collections::BTreeSet;
 
@@ -44,6 +44,7 @@ pub(super) fn answer(talk: Option<Talk<'_>>, serving: &Serving) -> Result<Answer
         Query::Read if serving.is_own => talk.answer_read(),
         Query::Roster | Query::Read => Ok(Answer::Nothing),
         Query::Parts { span, size } => source.parts(span, size),
+        Query::List { span: Span::PINNED, .. } => source.pinned(),
         Query::List { span, limit } => source.list(span, limit),
         Query::Withdrawn { span, limit } => source.withdrawn(span, limit),
         Query::Messages { ref ids, wish: Wish::Withdrawals, .. } => source.withdrawals(ids),
@@ -157,6 +158,15 @@ impl Source<'_> {
         Ok(Answer::List { listed, has_more: !is_all })
     }
 
+    /// Lists the last pin, and then what it makes public.
+    fn pinned(self) -> Result<Answer, Error> {
+        let mut listed = Vec::new();
+        for id in self.talk.public_rows()? {
+            listed.extend(self.talk.listed(id)?);
+        }
+        Ok(Answer::List { listed: listed.into_iter().collect(), has_more: false })
+    }
+
     /// Lists the targets of about this many withdrawals in a span.
     fn withdrawn(self, span: Span, limit: u32) -> Result<Answer, Error> {
         let mut select = self.talk.db.prepare_cached(&format!(
@@ -183,6 +193,7 @@ impl Source<'_> {
         let mut sent = BTreeSet::new();
         // The messages that are known to have no signature that can be checked.
         let mut unsigned = None::<MessageRange>;
+        let public = self.talk.public_rows()?;
         for &id in ids {
             if room == 0 && !runs.is_empty() {
                 break;
@@ -198,7 +209,9 @@ impl Source<'_> {
                 unsigned = run.is_none().then_some(range);
             }
             if run.is_none() {
-                run = self.run(MessageRange::of(id), only_proven)?;
+                // It goes alone, so no other message under its signature passes the floor.
+                let floor = if public.contains(&id) { 0 } else { self.floor };
+                run = Source { floor, ..self }.run(MessageRange::of(id), only_proven)?;
             }
             let Some(run) = run else { continue };
             sent.extend(run.ids());

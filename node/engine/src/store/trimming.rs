@@ -1,8 +1,10 @@
 //! Deletes the messages of a full conversation that are read first. So a withdrawal outlasts its message.
+//!
+//! The pinned message stays, however old it is.
 
 use std::collections::BTreeMap;
 
-use rusqlite::{Error, OptionalExtension as _, params};
+use rusqlite::{Error, OptionalExtension as _, params, params_from_iter};
 
 use super::place::{PLACE, Place};
 use super::reading::Talk;
@@ -14,36 +16,53 @@ pub(super) const MESSAGE_COST: u64 = 64;
 impl Talk<'_> {
     /// Makes a conversation of so many bytes fit a limit, and returns its new size. Reads only the rows that it deletes.
     pub(super) fn trim(self, mut bytes: u64, limit: u64) -> Result<u64, Error> {
-        let sql = format!(
-            "SELECT {PLACE}, length(text) + length(clock) FROM messages WHERE number >> 40 = ? ORDER BY {PLACE}"
-        );
-        let mut oldest = self.db.prepare_cached(&sql)?;
+        let kept = self.kept_rows()?;
+        let mut oldest = self.db.prepare_cached(&format!(
+            "SELECT {PLACE}, length(text) + length(clock), number FROM messages WHERE number >> 40 = ? ORDER BY {PLACE}"
+        ))?;
         let mut rows = oldest.query([self.number])?;
+        let mut kept_bytes = 0;
         let (mut last, mut senders) = (Place::START, BTreeMap::new());
         while bytes > limit {
             let Some(row) = rows.next()? else {
-                bytes = 0;
+                bytes = kept_bytes;
                 break;
             };
+            let size = MESSAGE_COST + number(row, 4)?;
+            if kept.contains(&row.get(5)?) {
+                kept_bytes += size;
+                continue;
+            }
             last = Place::of_message(row, 0)?;
             let (incarnation, joined, count): (i64, i64, i64) = (row.get(1)?, row.get(2)?, row.get(3)?);
             let highest = senders.entry((incarnation, joined)).or_insert(count);
             *highest = count.max(*highest);
-            bytes = bytes.saturating_sub(MESSAGE_COST + number(row, 4)?);
+            bytes = bytes.saturating_sub(size);
         }
         drop(rows);
         for ((incarnation, joined), count) in senders {
             let sql = "DELETE FROM receipts WHERE talk = ? AND incarnation = ? AND joined = ? AND last <= ?";
             self.execute(sql, [self.number, incarnation, joined, count])?;
         }
-        self.delete_up_to(last)?;
+        self.delete_up_to(last, kept)?;
         Ok(bytes)
     }
 
-    fn delete_up_to(self, last: Place) -> Result<(), Error> {
+    /// Returns the row numbers of the pin, its message and that one's edit. No row has the number 0.
+    fn kept_rows(self) -> Result<[i64; 3], Error> {
+        let mut kept = [0; 3];
+        for (row, id) in kept.iter_mut().zip(self.pinned_rows()?) {
+            *row = self.message(id, "number", |row| row.get(0))?.unwrap_or(0);
+        }
+        Ok(kept)
+    }
+
+    fn delete_up_to(self, last: Place, kept: [i64; 3]) -> Result<(), Error> {
         let read = self.read_mark()?;
-        let sql = format!("DELETE FROM messages WHERE number >> 40 = ? AND ({PLACE}) <= (?, ?, ?, ?)");
-        self.execute(&sql, last.parameters(self.number))?;
+        let sql = format!(
+            "DELETE FROM messages WHERE number >> 40 = ? AND ({PLACE}) <= (?, ?, ?, ?) AND +number NOT IN (?, ?, ?)"
+        );
+        self.execute(&sql, params_from_iter(last.parameters(self.number).into_iter().chain(kept)))?;
         let sql = "DELETE FROM lines WHERE message >> 40 = ? AND sort_time < ?";
         self.execute(sql, [self.number, last.sort_time()])?;
         self.raise_horizon(last.sort_time().saturating_add(1))?;

@@ -366,7 +366,7 @@ mod tests {
         else {
             panic!("{replies:?}")
         };
-        assert_eq!((needles.len(), threads.len()), (2, 0));
+        assert_eq!((needles.messages.len(), threads.messages.len()), (2, 0));
     }
 
     #[test]

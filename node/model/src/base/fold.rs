@@ -45,6 +45,37 @@ pub fn fold(text: &str) -> String {
     plain
 }
 
+/// Splits what a user searches for into [folded](fold) words and phrases. A phrase has one space between its words.
+///
+/// Quotation marks enclose a phrase, and an unclosed one runs to the end. Apostrophes quote nothing.
+pub fn search_terms(query: &str) -> Vec<String> {
+    let mut terms = Vec::new();
+    // Folding has made the curved marks straight.
+    for (index, piece) in fold(query).split(['"', '«', '»', '「', '」']).enumerate() {
+        let is_quoted = index % 2 == 1;
+        if is_quoted {
+            terms.push(single_spaced(piece));
+        } else {
+            terms.extend(piece.split_whitespace().map(str::to_owned));
+        }
+    }
+    terms.retain(|term| !term.is_empty());
+    terms
+}
+
+/// Whether a text has all these [`search_terms`].
+pub fn has_terms(text: &str, terms: &[String]) -> bool {
+    let mut folded = fold(text);
+    if terms.iter().any(|term| term.contains(' ')) {
+        folded = single_spaced(&folded);
+    }
+    terms.iter().all(|term| folded.contains(term.as_str()))
+}
+
+fn single_spaced(text: &str) -> String {
+    Vec::from_iter(text.split_whitespace()).join(" ")
+}
+
 /// Whether writers may leave a character out: an accent, a Hebrew or Arabic vowel mark, or something invisible.
 ///
 /// The marks of other scripts, such as the vowels of Devanagari and Thai, tell words apart.
@@ -92,11 +123,12 @@ struct SieveSlot {
 }
 
 impl Sieve {
-    /// Creates a sieve for words that are already folded.
-    pub fn new(words: &[String]) -> Sieve {
+    /// Creates a sieve for [`search_terms`]. It looks for the words of a phrase one by one.
+    pub fn new(terms: &[String]) -> Sieve {
         let mut sieve =
             Sieve { letters: Vec::new(), starts: 0, slots: vec![SieveSlot::default(); SIEVE_SLOTS] };
-        let letters = words.iter().flat_map(|word| bare_letters(word).enumerate());
+        let words = terms.iter().flat_map(|term| term.split(' '));
+        let letters = words.flat_map(|word| bare_letters(word).enumerate());
         for (bit, (place, letter)) in (0..u64::BITS).zip(letters) {
             sieve.letters.push(letter);
             sieve.starts |= u64::from(place == 0) << bit;
@@ -166,6 +198,22 @@ mod tests {
 
     use super::*;
     use crate::Text;
+
+    #[test]
+    fn quotation_marks_enclose_a_phrase() {
+        for query in
+            ["\"North  gate\" x", "“north gate” x", "„north gate“ x", "«north gate» x", "「north gate」x"]
+        {
+            assert_eq!(search_terms(query), ["north gate", "x"], "{query}");
+        }
+        assert_eq!(search_terms("x \"north gate"), ["x", "north gate"]);
+        assert_eq!(search_terms("ann’s 'north gate'"), ["ann's", "'north", "gate'"]);
+        assert_eq!(search_terms("\" \""), [""; 0]);
+        let terms = search_terms("\"north gate\"");
+        let texts = ["at the North\n\u{a0}gate", "the gate in the north"];
+        assert_eq!(texts.map(|text| has_terms(text, &terms)), [true, false]);
+        assert!(Sieve::new(&terms).passes(texts[0].as_bytes()));
+    }
 
     #[test]
     fn a_sieve_passes_every_text_that_has_the_words() {

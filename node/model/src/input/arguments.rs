@@ -15,7 +15,7 @@ use crate::records::journal_record::{ExportFormat, HISTORY_QUERY_DEFAULT, HISTOR
 use crate::{
     Alerts, Argument, BadAlerts, BadFaultRule, BadGroupTitle, BadInvitation, BadPattern, BadShortText,
     Change, Chat, Command, DeviceCommand, DoorRequest, ErrorCode, FaultChange, HistoryPart, HostName,
-    Management, MessageRef, PeopleCommand, Response, Sentence, Title, fold, sanitise, sentence,
+    Management, MessageRef, PeopleCommand, Response, Sentence, Title, fold, sanitise, search_terms, sentence,
 };
 
 /// The text after a command's name.
@@ -452,11 +452,31 @@ impl<'a> Arguments<'a> {
 
     /// Parses the words of a search.
     pub(super) fn find(&mut self) -> Result<Command, CommandError> {
-        let words: Vec<String> = fold(self.take_rest()).split_whitespace().map(str::to_owned).collect();
+        let query = self.take_rest().trim();
+        let first =
+            query.split_once(char::is_whitespace).filter(|(word, _)| *word == "--all").map(|(_, rest)| rest);
+        let rest = first.or(query.strip_suffix(" --all"));
+        let is_all = rest.is_some();
+        let words = search_terms(rest.unwrap_or(query));
         if words.is_empty() {
             Err(self.wrong(sentence!("no words given")))
         } else {
-            Ok(Command::Find { chat: None, words })
+            Ok(Command::Find { chat: None, words, is_all })
+        }
+    }
+
+    /// Parses the message to pin, the sign for none, or nothing.
+    pub(super) fn pin(&mut self) -> Result<Command, CommandError> {
+        match self.peek() {
+            "" => Ok(Command::History { chats: Vec::new(), last: 1, part: HistoryPart::Pinned }),
+            "-" => {
+                self.word();
+                Ok(Command::Unpin { group: None })
+            }
+            _ => {
+                let message = self.own_message()?;
+                Ok(Command::People(PeopleCommand::Respond { chat: None, message, response: Response::Pin }))
+            }
         }
     }
 

@@ -188,7 +188,7 @@ static COMMANDS: &[CommandSpec] = &[
         brief: "show who has a message",
         usage: "!info USER|last|ID",
         about: "show who has the latest message of USER or of anyone in the current conversation, or the one with this ID \
-                (from json mode); on the page one click shows the same",
+                (from json mode), and who has reacted to it; on the page one click shows the same",
         example: "!info bob",
         user: Some(UserPlace::WholeAuthor),
         is_for_visitors: true,
@@ -207,7 +207,7 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["notify"],
         brief: "choose when the bell rings",
         usage: "!notify [off|mentions|all] [GROUP|@USER]",
-        about: "ring the bell and show a notification for no messages, for private ones and those that name you, or for all; \
+        about: "ring the bell and show a notification for no messages, for those that are for you, or for all; \
                 alone, list your choices",
         example: "!notify off",
         user: Some(UserPlace::AfterAlerts),
@@ -300,9 +300,9 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["find", "search"],
         brief: "search all earlier messages",
         aliases: &["grep"],
-        usage: "!find WORDS",
-        about: "show the latest messages that contain all WORDS, from all groups and private chats; case and accents \
-                make no difference",
+        usage: "!find [--all] WORDS",
+        about: "show the latest 50 messages that contain all WORDS, from all groups and private chats, or with --all up to \
+                1000; case and accents make no difference, and quotation marks enclose a phrase",
         example: "!find train friday",
         everyday: Some(14),
         is_for_visitors: true,
@@ -491,6 +491,16 @@ static COMMANDS: &[CommandSpec] = &[
         example: "!unsend last",
         is_for_visitors: true,
         ..parsed_by(|arguments| Ok(amend(arguments.own_message()?, Change::Unsend)))
+    },
+    CommandSpec {
+        names: &["pin"],
+        brief: "pin your message in the group",
+        usage: "!pin [last|ID|-]",
+        about: "pin your last message in the current group, or the one with this ID; everyone who joins later can read this \
+                message. !pin - unpins, and !pin shows what is pinned",
+        example: "!pin last",
+        is_for_visitors: true,
+        ..parsed_by(|arguments| arguments.pin())
     },
     CommandSpec {
         names: &["erase"],
@@ -781,7 +791,7 @@ fn overview() -> String {
         _ = writeln!(text, "  {:<width$}  {}", command.usage, command.brief);
     }
     let others: Vec<_> = others.iter().map(|command| format!("!{}", command.name)).collect();
-    for (row, names) in others.chunks(8).enumerate() {
+    for (row, names) in others.chunks(9).enumerate() {
         let label = if row == 0 { "more:" } else { "" };
         _ = writeln!(text, "{label:5} {}", names.join(" "));
     }

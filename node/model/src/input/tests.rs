@@ -337,7 +337,7 @@ fn a_wrong_argument_is_answered_with_what_was_expected() {
 #[test]
 fn a_search_takes_words_in_any_case() {
     let words = vec!["train".to_owned(), "grun".to_owned()];
-    assert_eq!(parsed("!find Train  GRÜN "), Command::Find { chat: None, words });
+    assert_eq!(parsed("!find Train  GRÜN "), Command::Find { chat: None, is_all: false, words });
     assert_eq!(refused(b"!find ").0, ErrorCode::BadCommand);
 }
 

@@ -66,7 +66,7 @@ impl<W: Write> FrontEnd for JsonMode<W> {
             {
                 return Ok(());
             }
-            SessionEvent::Over(_) | SessionEvent::Copies(_) => return Ok(()),
+            SessionEvent::Over(_) | SessionEvent::Copies(_) | SessionEvent::Bell => return Ok(()),
             // A program has this from `ready`, or from an error.
             SessionEvent::Notice { notice: Notice::NoTracker { .. }, .. } => return Ok(()),
             _ => {}
@@ -158,8 +158,13 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
         SessionEvent::Titled { group, from, title } => {
             object.field("from", from).field("group", group).field("text", title);
         }
+        SessionEvent::Pinned { group, from, message } => {
+            let id = message.as_ref().map(|(id, _)| id.to_string());
+            object.field("from", from).field("group", group).field("id", id);
+        }
         // No program gets these as they are.
-        SessionEvent::Door { .. }
+        SessionEvent::Bell
+        | SessionEvent::Door { .. }
         | SessionEvent::Upkeep { .. }
         | SessionEvent::Over(_)
         | SessionEvent::Copies(_) => {}
@@ -197,10 +202,11 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
             });
             clock(object, &state.clock);
         }
-        SessionEvent::Info { id, members, at_host, .. } => {
+        SessionEvent::Info { id, members, at_host, reactions, .. } => {
             object.id(id).list("members", members, |object, &(name, receipt)| {
                 object.field("name", name).field("state", receipt);
                 object.flag("at_host", at_host.contains(&name));
+                object.optional("emoji", reactions.get(&name).and_then(Option::as_ref).map(Emoji::as_str));
             });
         }
         SessionEvent::Progress { group, id, by, state } => {
@@ -212,10 +218,13 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
             object.optional("group", chat.group()).optional("with", chat.user());
             object.list("messages", messages, past);
         }
-        SessionEvent::Found { messages, .. } => object.list("messages", messages, |object, found| {
-            object.optional("group", found.chat.group()).optional("with", found.chat.user());
-            past(object, &found.message);
-        }),
+        SessionEvent::Found { messages, has_more, .. } => {
+            object.list("messages", messages, |object, found| {
+                object.optional("group", found.chat.group()).optional("with", found.chat.user());
+                past(object, &found.message);
+            });
+            object.flag("more", *has_more);
+        }
         SessionEvent::Faults { rules, .. } => {
             object.field("rules", Vec::from_iter(rules.iter().map(FaultRule::to_string)));
         }

@@ -249,6 +249,7 @@ fn answers_have_exactly_their_fields() {
         (
             SessionEvent::Info {
                 re: Some(4),
+                reactions: Default::default(),
                 id,
                 members: vec![(name("bob"), Receipt::Held), (name("cid"), Receipt::Delivered)],
                 at_host: vec![name("cid")],

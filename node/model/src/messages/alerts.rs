@@ -83,7 +83,9 @@ impl Argument for Alerts {
     fn to_sentence(&self) -> Sentence {
         match self {
             Alerts::Off => sentence!("the bell is off"),
-            Alerts::Mentions => sentence!("the bell rings for private messages, and for those that name you"),
+            Alerts::Mentions => {
+                sentence!("the bell rings for private messages, mentions, replies to you and pinned messages")
+            }
             Alerts::All => sentence!("the bell rings for all messages"),
         }
     }

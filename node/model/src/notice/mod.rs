@@ -313,6 +313,8 @@ pub enum Notice {
     /// The choices for all conversations. The session does not keep them, so the program around it fills them in.
     #[strum(serialize = "notify")]
     AlertChoices(AlertRules),
+    /// The user is pinning a message.
+    Pinning { group: GroupName },
     /// From now on, the front ends learn how far each message comes, or no longer.
     Progress {
         /// Whether they do.
@@ -367,6 +369,7 @@ impl Notice {
             | Notice::LeftUnheard { group }
             | Notice::NameConflict { group, .. }
             | Notice::HistoryGap { group }
+            | Notice::Pinning { group }
             | Notice::MemberLeft { group, .. }
             | Notice::NotInYet { group }
             | Notice::OnlyHere { group }

@@ -284,6 +284,7 @@ impl Notice {
             Notice::People(people) => people.presentation(),
             Notice::Key(key) => key.presentation(),
             Notice::Membership(membership) => membership.presentation(),
+            Notice::Pinning { .. } => plain(sentence!("everyone who joins later can read this message")),
             Notice::Progress { is_on: true } => {
                 quiet(english!("json mode and the page now show the progress of messages"))
             }

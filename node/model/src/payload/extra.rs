@@ -21,6 +21,8 @@ pub enum Extra {
     Amendment(Amendment),
     /// The group's title, or none, with its version.
     Title(u64, Option<Title>),
+    /// The group's pinned message is this one from now on, or none. Earlier releases read it as `Void`.
+    Pin(Option<MessageId>),
     /// The author leaves the group for good.
     Departure,
     /// What is left of a withdrawn message.
@@ -51,6 +53,7 @@ impl Extra {
                 (title.as_ref().map_or("", Title::as_str).as_bytes(), None, "title", *version)
             }
             Extra::Withdrawn => (b"", None, "withdrawn", 0),
+            Extra::Pin(target) => (b"pin", target.as_ref(), "void", 0),
             Extra::Departure => (b"left", None, "void", 0),
             Extra::Void => (b"", None, "void", 0),
         };
@@ -78,6 +81,7 @@ impl Extra {
             ("title", None) => optional(&text).map_or(Extra::Void, |title| Extra::Title(version, title)),
             ("withdrawn", None) => Extra::Withdrawn,
             ("void", None) if text == "left" => Extra::Departure,
+            ("void", target) if text == "pin" => Extra::Pin(target),
             ("void" | "edit", _) => Extra::Void,
             _ => return None,
         })
@@ -92,6 +96,7 @@ impl Extra {
             Extra::Amendment(Amendment { change: Change::Unsend, .. }) => "(a deletion)",
             Extra::Amendment(_) | Extra::Void => "(an edit)",
             Extra::Title(..) => "(a title)",
+            Extra::Pin(_) => "(a pin)",
             Extra::Departure => "(a departure)",
         };
         Text::plain(about.into())
@@ -129,7 +134,13 @@ mod tests {
         amendments
             .into_iter()
             .chain(others)
-            .chain([Extra::Amendment(of_file), Extra::Withdrawn, Extra::Void])
+            .chain([
+                Extra::Amendment(of_file),
+                Extra::Pin(Some(target)),
+                Extra::Pin(None),
+                Extra::Withdrawn,
+                Extra::Void,
+            ])
             .collect()
     }
 

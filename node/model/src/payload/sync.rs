@@ -102,6 +102,9 @@ pub struct Span {
 }
 
 impl Span {
+    /// A [`Query::List`] of this span asks for the last pin, its message and that one's edit. Earlier releases list nothing.
+    pub const PINNED: Span = Span { from: 0, to: 0 };
+
     /// Whether it contains no time.
     pub fn is_empty(self) -> bool {
         self.from >= self.to

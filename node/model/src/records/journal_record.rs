@@ -44,6 +44,8 @@ use crate::{Argument, Sentence, sentence, translatable};
 
 /// The most messages that the answer to one history request contains.
 pub const HISTORY_QUERY_MAX: usize = 1_000;
+/// The number of messages that a search finds, unless the user asks for all.
+pub const SEARCH_MAX: usize = 50;
 /// The default number of messages in the answer to a history request.
 pub const HISTORY_QUERY_DEFAULT: usize = 20;
 /// The number of remembered senders of private messages. Each run of a user's program is a separate sender.
@@ -335,6 +337,8 @@ pub enum HistoryPart {
     Before(MessageId),
     /// The first messages after this one.
     After(MessageId),
+    /// A group's pinned message.
+    Pinned,
 }
 
 /// An earlier message.
@@ -393,12 +397,21 @@ pub struct Exported {
 pub struct SearchQuery {
     /// The conversation, or `None` for all.
     pub chat: Option<Chat>,
-    /// The words that a message must contain, [folded](crate::fold()).
+    /// The words and phrases that a message must contain, as [`search_terms`](crate::search_terms) returns them.
     pub words: Vec<String>,
     /// The largest number of messages.
     pub last: usize,
     /// The users whose messages and reactions are left out.
     pub hidden: Vec<UserName>,
+}
+
+/// The result of a search.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Matches {
+    /// The latest messages that match, oldest first.
+    pub messages: Vec<FoundMessage>,
+    /// Whether earlier ones match too.
+    pub has_more: bool,
 }
 
 /// A message that a search has found.

@@ -3,6 +3,7 @@
 pub(crate) mod arrival;
 pub mod files;
 pub mod journal_record;
+pub mod pin;
 pub mod private;
 pub(crate) mod review;
 pub mod sync;

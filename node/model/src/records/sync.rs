@@ -80,6 +80,8 @@ pub enum Theirs {
     },
     /// Withdrawals of these messages.
     Withdrawn(Vec<MessageId>),
+    /// Its last pin, and then the pinned message with its edit.
+    Pinned(Vec<Listed>),
 }
 
 /// The result of a [`Comparison`].

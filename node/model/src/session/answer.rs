@@ -36,6 +36,8 @@ macro_rules! re_of {
             | SessionEvent::Amended { .. }
             | SessionEvent::Named { .. }
             | SessionEvent::Titled { .. }
+            | SessionEvent::Pinned { .. }
+            | SessionEvent::Bell
             | SessionEvent::View { .. }
             | SessionEvent::Nearby { .. }
             | SessionEvent::Receipt { .. }

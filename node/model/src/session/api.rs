@@ -1,5 +1,6 @@
 //! The output of a session, as plain data.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ use crate::base::chat::Chat;
 use crate::base::error_code::ErrorCode;
 use crate::base::fault_rule::FaultRule;
 use crate::base::obstacle::Obstacle;
-use crate::base::short_text::{DisplayName, Title};
+use crate::base::short_text::{DisplayName, Emoji, Title};
 use crate::groups::roster::AwayMember;
 use crate::messages::amendment::Change;
 use crate::messages::file_report::FileReport;
@@ -25,7 +26,7 @@ use crate::notice::Notice;
 use crate::notice::upkeep::Upkeep;
 use crate::records::arrival::Arrival;
 use crate::records::files::CopyNews;
-use crate::records::journal_record::{FoundMessage, HistoryEntry};
+use crate::records::journal_record::{FoundMessage, HistoryEntry, HistoryPart};
 
 /// An event that a session reports. `re` is the number of the input line that it answers.
 #[derive(Clone, Debug, PartialEq, Eq, IntoStaticStr)]
@@ -119,6 +120,16 @@ pub enum SessionEvent {
         from: Option<UserName>,
         title: Option<Title>,
     },
+    /// A group has another pinned message, or none.
+    Pinned {
+        group: GroupName,
+        /// The user who has pinned or unpinned, if that is the cause.
+        from: Option<UserName>,
+        /// The message, with its beginning.
+        message: Option<(MessageId, Quote)>,
+    },
+    /// A terminal rings its bell. No program gets this.
+    Bell,
     /// A request for the server of the page, which answers it. No front end gets this.
     Door {
         /// The input line to answer.
@@ -235,6 +246,8 @@ pub enum SessionEvent {
         members: Vec<(UserName, Receipt)>,
         /// The visitors among them whose nodes have it, and whose pages do not.
         at_host: Vec<UserName>,
+        /// Each user's reaction, and `None` for a member of the group who is known to have made none.
+        reactions: BTreeMap<UserName, Option<Emoji>>,
     },
     /// A message has come further at a member.
     Progress {
@@ -256,6 +269,7 @@ pub enum SessionEvent {
         /// The input line that this answers.
         re: Option<u64>,
         chat: Chat,
+        part: HistoryPart,
         /// The latest messages, oldest first.
         messages: Vec<HistoryEntry>,
     },
@@ -265,6 +279,8 @@ pub enum SessionEvent {
         re: Option<u64>,
         /// The latest messages that match, oldest first.
         messages: Vec<FoundMessage>,
+        /// Whether earlier ones match too.
+        has_more: bool,
     },
     /// The statistics of this run so far.
     Figures {

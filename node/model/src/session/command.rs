@@ -189,8 +189,15 @@ pub enum Command {
     Find {
         /// The conversation, or `None` for all.
         chat: Option<Chat>,
-        /// The words that a message must contain, [folded](crate::fold).
+        /// The words and phrases that a message must contain, as [`search_terms`](crate::search_terms) returns them.
         words: Vec<String>,
+        /// Whether the user wants as many messages as a history can have.
+        is_all: bool,
+    },
+    /// Let a group have no pinned message.
+    Unpin {
+        /// The group, or `None` for the current one.
+        group: Option<GroupName>,
     },
     /// Let the others store a group's messages for this node's user while away, or no longer.
     Keep {
@@ -329,6 +336,8 @@ pub enum Response {
         /// Whether the user has named the group. Otherwise a later private message may be meant.
         names_group: bool,
     },
+    /// The author makes it her group's pinned message.
+    Pin,
     /// The question how far the message has come.
     Info,
 }
@@ -399,6 +408,7 @@ impl Command {
             | Command::Members { group }
             | Command::Why { group }
             | Command::Leave { group }
+            | Command::Unpin { group }
             | Command::People(PeopleCommand::Manage(group, _)) => Some(group),
             _ => None,
         }

@@ -38,6 +38,8 @@ pub struct MessageRow {
     pub receipts: BTreeMap<UserName, Receipt>,
     /// The offer that it makes.
     pub file: Option<FileReport>,
+    /// What [`Me::is_for_me`] says of it.
+    pub is_for_me: bool,
 }
 
 impl MessageRow {
@@ -58,11 +60,14 @@ pub struct Rows {
     pub has_end: bool,
     /// The conversation's message that has arrived last.
     pub latest: Option<MessageId>,
+    /// The last amendment that has arrived after that.
+    pub latest_amendment: Option<MessageId>,
 }
 
 impl Rows {
     /// The rows of an empty conversation.
-    pub const EMPTY: Rows = Rows { rows: Vec::new(), has_start: true, has_end: true, latest: None };
+    pub const EMPTY: Rows =
+        Rows { rows: Vec::new(), has_start: true, has_end: true, latest: None, latest_amendment: None };
 
     /// Returns the last messages, each by the id that its ticks are about.
     pub fn last_ticked(&self, count: usize) -> impl Iterator<Item = MessageId> {
@@ -98,16 +103,58 @@ pub struct RowAnswer {
     pub unread: BTreeMap<Chat, Vec<UnreadMessage>>,
     /// The last message of each conversation, and its time of writing.
     pub latest: BTreeMap<Chat, (Quote, u64)>,
+    /// The pinned message of each counted group that has one.
+    pub pinned: BTreeMap<Chat, Quote>,
 }
 
 /// A message that the user has not read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnreadMessage {
     pub id: MessageId,
+    /// What the read mark must pass: the message, or the edit that has made it unread again.
+    pub mark: MessageId,
     /// Its place among the unread messages on a screen. A late message stands above those that have arrived before it.
     pub rank: usize,
-    /// Whether it names the user.
-    pub is_mention: bool,
+    /// What [`Me::is_for_me`] says of it.
+    pub is_for_me: bool,
     /// The invitation that it consists of, unless the node asks about that by itself.
     pub invitation: Option<Box<InvitationLine>>,
+}
+
+/// A message that may deserve a notification.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Occasion {
+    Arrived(MessageId),
+    Edited(MessageId),
+}
+
+impl Occasion {
+    pub fn message(self) -> MessageId {
+        match self {
+            Occasion::Arrived(id) | Occasion::Edited(id) => id,
+        }
+    }
+}
+
+/// Asks which of some messages the user wants to hear of.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AlertQuery {
+    pub chat: Chat,
+    pub occasions: Vec<Occasion>,
+    /// Whether the user wants to hear of all new messages, and not only of those that are for her.
+    pub wants_all: bool,
+    pub me: Me,
+    /// The users whose messages are left out.
+    pub hidden: Vec<UserName>,
+}
+
+/// The answer to an [`AlertQuery`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AlertAnswer {
+    /// Those that the user wants to hear of, and has read on no other computer.
+    pub wanted: Vec<Occasion>,
+    /// Those among them that are unread here too, each with its [`UnreadMessage::mark`].
+    pub unread: Vec<(Occasion, MessageId)>,
+    /// The last unread one, as it is shown now.
+    pub latest: Option<HistoryEntry>,
 }

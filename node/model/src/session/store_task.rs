@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
 use decury::endpoint::StoredMessage;
 
-use super::row_query::{RowAnswer, RowQuery};
+use super::row_query::{AlertAnswer, AlertQuery, RowAnswer, RowQuery};
 use crate::base::chat::Chat;
 use crate::messages::erasure::{ErasureDates, Inventory};
 use crate::messages::file_report::FileReport;
@@ -15,9 +15,10 @@ use crate::messages::times::Times;
 use crate::payload::sync::Answer;
 use crate::records::files::{FileAnswer, FileQuery};
 use crate::records::journal_record::{
-    ExportRequest, Exported, FoundMessage, HistoryEntry, HistoryQuery, HistoryResult, JournalRecord,
-    LookedUp, Lookup, SearchQuery, StoreTrouble,
+    ExportRequest, Exported, HistoryEntry, HistoryQuery, HistoryResult, JournalRecord, LookedUp, Lookup,
+    Matches, SearchQuery, StoreTrouble,
 };
+use crate::records::pin::PinChange;
 use crate::records::private::Filed;
 use crate::records::review::Review;
 use crate::records::sync::{Comparison, Difference, Serving};
@@ -44,8 +45,8 @@ pub enum StoreTask {
     Holdings(GroupName),
     /// Find out who has a message of the user. [`StoreReply::Receipts`] answers it.
     Receipts(MessageId),
-    /// Find out which of these messages are unread, unless one of these users has written them. [`StoreReply::Unread`] follows.
-    Unread(Chat, Vec<MessageId>, Vec<UserName>),
+    /// Find out which of some messages deserve a notification. [`StoreReply::Alerts`] follows.
+    Alerts(Box<AlertQuery>),
     /// Read the first of these messages for a letter to this member. [`StoreReply::Backlog`] answers it.
     Backlog(GroupName, UserName, Vec<MessageId>),
     /// Answer another node's query. [`StoreReply::Served`] follows.
@@ -92,7 +93,7 @@ impl StoreTask {
             StoreTask::Quote(chat, id, _) => StoreReply::Quote(chat, Quote::missing(id)),
             StoreTask::Holdings(group) => StoreReply::Holdings(group, ByAuthor::new()),
             StoreTask::Receipts(..) => StoreReply::Receipts(BTreeMap::new(), None),
-            StoreTask::Unread(chat, ..) => StoreReply::Unread(chat, Vec::new(), None),
+            StoreTask::Alerts(ref query) => StoreReply::Alerts(query.chat, Box::default()),
             StoreTask::Backlog(group, user, _) => StoreReply::Backlog(group, user, Err(trouble)),
             StoreTask::LastWords(group) => StoreReply::LastWords(group, Vec::new()),
             StoreTask::Inventory(..) => StoreReply::Inventory(Err(trouble)),
@@ -120,7 +121,7 @@ pub enum StoreReply {
     /// The answer to the oldest history request: the latest messages, oldest first. `None` if none are stored.
     History(HistoryResult),
     /// The answer to the oldest search, in the place of its request among those for the history.
-    Found(Result<Vec<FoundMessage>, StoreTrouble>),
+    Found(Result<Matches, StoreTrouble>),
     /// The answer to the oldest export, in the place of its request among those for the history: what was
     /// written, or the reason why the file cannot be.
     Exported(Result<Exported, String>),
@@ -132,10 +133,12 @@ pub enum StoreReply {
     Quote(Chat, Quote),
     /// A group's latest messages.
     Holdings(GroupName, ByAuthor),
-    /// How far a message has come at each receiver, and the message itself if it is a line.
+    /// How far a message has come at each receiver, and the message with its reactions if it is a line.
     Receipts(BTreeMap<UserName, Receipt>, Option<Box<HistoryEntry>>),
-    /// The unread ones among some messages, and the last of them as it is shown now.
-    Unread(Chat, Vec<MessageId>, Option<Box<HistoryEntry>>),
+    /// The messages of a conversation that deserve a notification.
+    Alerts(Chat, Box<AlertAnswer>),
+    /// A group's pin has changed.
+    Pinned(Box<PinChange>),
     /// The next messages for a member's mailbox.
     Backlog(GroupName, UserName, Result<Backlog, StoreTrouble>),
     /// The answer to the query with this number from this node.

@@ -20,7 +20,7 @@ use crate::groups::invitation_line::InvitationLine;
 use crate::messages::markup::{self, Style, StyledPart};
 use crate::messages::rows::{Key, Quote, Receipt, Unread};
 use crate::people::screen_names::is_hashed_group;
-use crate::session::mentions::{self, Me};
+use crate::session::mentions;
 use crate::session::row_query::{MessageRow, Row, RowAnswer, Rows};
 use crate::{
     Argument, Chat, FileOffer, FileReport, FileState, GroupSummary, Naming, NoticeChoice, ReadersNames,
@@ -67,7 +67,8 @@ impl Drawing<'_> {
                 group.members.iter().chain(&group.absent).chain(group.away.iter().map(|(user, _)| user)),
             );
         }
-        users.extend(listed().filter_map(|it| Some(it.latest.as_ref()?.said.as_ref()?.0)));
+        let quotes = listed().flat_map(|it| it.latest.iter().chain(&it.pinned));
+        users.extend(quotes.filter_map(|quote| Some(quote.said.as_ref()?.0)));
         for message in items.iter().filter_map(Item::message) {
             users.insert(message.author);
             users.extend(message.quote.iter().flat_map(|quote| &quote.said).map(|(author, _)| author));
@@ -151,6 +152,7 @@ impl Drawing<'_> {
                 unread: self.unread(chat, &BTreeSet::new()),
                 latest: latest.map(|quote| self.quote(quote)),
                 latest_at,
+                pinned: self.stored.pinned.get(&chat).map(|quote| self.quote(quote.clone())),
                 alerts: self.present.alerts.of(chat),
                 // Without any notifications, the counts are the only sign of news.
                 is_muted: self.present.alerts.of(chat) == Alerts::Off
@@ -189,7 +191,7 @@ impl Drawing<'_> {
             let Some(invitation) = message.invitation.as_ref().map(|line| self.invitation(line)) else {
                 continue;
             };
-            if !invitation.is_spent && !self.seen.contains(chat, message.id) {
+            if !invitation.is_spent && !self.seen.contains(chat, message.mark) {
                 open.push((Key::Message(message.id), invitation));
             }
         }
@@ -394,7 +396,8 @@ impl Drawing<'_> {
         let flags = [
             (Flag::Edited, entry.text.is_edited()),
             (Flag::Withdrawn, entry.text.is_withdrawn()),
-            (Flag::Mention, Me::new(Some(me), &self.present.names).is_mentioned(entry.from, &entry.text)),
+            // A mark on all private messages would say nothing.
+            (Flag::Mention, row.is_for_me && chat.group().is_some()),
             (Flag::CaughtUp, entry.caught_up),
             (Flag::Unproven, !entry.proven),
             (Flag::NotUniform, placement.is_doubtful),

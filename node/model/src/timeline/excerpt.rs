@@ -59,6 +59,8 @@ fn hits(characters: &[&str], words: &[String]) -> Vec<Range<usize>> {
     let mut ends = Vec::with_capacity(characters.len());
     for character in characters {
         match character.as_bytes() {
+            // Any white space separates the words of a phrase.
+            _ if character.trim().is_empty() => folded.extend((!folded.ends_with(' ')).then_some(' ')),
             &[ascii] => folded.push(char::from(ascii.to_ascii_lowercase())),
             _ => folded += &fold(character),
         }

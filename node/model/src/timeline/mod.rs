@@ -47,6 +47,7 @@ pub use item::{Content, Delivery, File, Flag, GroupInvitation, Item, Message, Tr
 pub use overview::{Conversation, Group, Membership, NearbyGroup, Person, Roles, Route, Standing, by_time};
 pub use pages_seen::PagesSeen;
 pub use present::Present;
+pub use seen::ReadMark;
 pub use subscription::{Request, Scene, ScreenId, Update, Window};
 
 use crate::messages::rows::{Key, Position, SystemLine, Unread};
@@ -113,8 +114,8 @@ struct Screen {
     visible: Option<BTreeSet<Key>>,
     /// The message below the unread marker, which stays until the user writes or misses newer ones.
     marker: Option<Key>,
-    /// The last message of the scene, if it is unread.
-    unread: Option<(Chat, MessageId)>,
+    /// The read mark at the end of the scene, if anything is unread.
+    unread: Option<ReadMark>,
     /// The messages whose previews the next update brings.
     previews: BTreeSet<Key>,
 }
@@ -168,7 +169,7 @@ impl Timeline {
                 continue;
             };
             if let Some(unread) = self.stored.unread.get(&chat) {
-                self.seen.add(chat, unread, |id| visible.contains(&Key::Message(id)));
+                self.seen.add(chat, unread, |message| visible.contains(&Key::Message(message.id)));
             }
         }
     }
@@ -281,22 +282,22 @@ impl Timeline {
             .any(|position| self.is_watched(position.chat))
     }
 
-    /// Whether the user has seen a message that the store still counts as unread.
-    pub fn is_seen(&self, chat: Chat, id: MessageId) -> bool {
-        self.seen.contains(chat, id)
+    /// Whether the user has seen a message or an edit that the store still counts as unread.
+    pub fn is_seen(&self, chat: Chat, mark: MessageId) -> bool {
+        self.seen.contains(chat, mark)
     }
 
-    /// Returns a message that the user has read.
-    pub fn poll_read(&mut self) -> Option<(Chat, MessageId)> {
+    /// Returns how far the user has read a conversation, if that is news.
+    pub fn poll_read(&mut self) -> Option<ReadMark> {
         let mut watching = self.screens.values().filter(|screen| screen.is_watching && screen.wants_update);
-        let Some((chat, id)) = watching.find_map(|screen| screen.unread) else {
+        let Some(read) = watching.find_map(|screen| screen.unread) else {
             return self.seen.advance(&mut self.stored.unread);
         };
         // A slower screen must not move the mark back.
         for screen in self.screens.values_mut() {
-            screen.unread.take_if(|(its, _)| *its == chat);
+            screen.unread.take_if(|unread| unread.chat == read.chat);
         }
-        Some((chat, id))
+        Some(read)
     }
 
     /// Returns the next update, with the screen that it is for.
@@ -354,13 +355,15 @@ impl Timeline {
     /// Handles the store's answer to the last query.
     pub fn handle_rows(&mut self, answer: Result<RowAnswer, StoreTrouble>) {
         match answer {
-            Ok(RowAnswer { windows, unread, latest }) => {
+            Ok(RowAnswer { windows, unread, latest, pinned }) => {
                 for (&chat, messages) in &unread {
                     self.seen.keep_only(chat, messages);
+                    self.stored.pinned.remove(&chat);
                 }
                 self.stored.windows.extend(windows);
                 self.stored.unread.extend(unread);
                 self.stored.latest.extend(latest);
+                self.stored.pinned.extend(pinned);
                 self.note_visible();
             }
             Err(trouble) => {
@@ -426,7 +429,8 @@ impl Screen {
         if !is_reading || has_come {
             self.marker = first_unread.or(self.marker);
         }
-        self.unread = rows.latest.filter(|_| rows.has_end && first_unread.is_some()).map(|id| (chat, id));
+        let at_end = |id| ReadMark { chat, mark: rows.latest_amendment.unwrap_or(id), message: Some(id) };
+        self.unread = if rows.has_end && first_unread.is_some() { rows.latest.map(at_end) } else { None };
         let mut items = drawing.items(chat, rows, &self.scene.items);
         if let Some(index) = items.iter().position(|item| Some(item.key) == self.marker) {
             items.insert(index, Item { key: Key::Unread, at: None, content: Content::UnreadMarker });

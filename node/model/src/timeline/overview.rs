@@ -25,6 +25,8 @@ pub struct Conversation {
     pub latest: Option<Quote>,
     /// When that was written, in microseconds since 1970.
     pub latest_at: Option<u64>,
+    /// A group's pinned message.
+    pub pinned: Option<Quote>,
     /// The messages that notify the user.
     pub alerts: Alerts,
     /// Whether the user has silenced this one, so that its messages count in no sum.

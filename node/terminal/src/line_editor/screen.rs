@@ -229,10 +229,10 @@ impl ScreenWriter {
 }
 
 impl Write for ScreenWriter {
-    /// Buffers a line until it is complete.
+    /// Buffers a line until it is complete. The bell takes no room, and need not wait for one.
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.line.extend_from_slice(bytes);
-        if let Some(end) = self.line.iter().rposition(|&byte| byte == b'\n') {
+        if let Some(end) = self.line.iter().rposition(|&byte| matches!(byte, b'\n' | b'\x07')) {
             let rest = self.line.split_off(end + 1);
             let lines = std::mem::replace(&mut self.line, rest);
             self.screen.show(&mut self.caller, &String::from_utf8_lossy(&lines))?;

@@ -12,9 +12,9 @@ use decury::identity::UserKey;
 use decury_model::messages::rows::Receipt;
 use decury_model::records::journal_record::FoundMessage;
 use decury_model::session::sample;
-use decury_model::{Alerts, Notice, PeopleNotice, Program};
 use decury_model::{ErrorCode, Text};
 use decury_model::{GroupSummary, MemberSummary, UserSummary};
+use decury_model::{Notice, PeopleNotice, Program};
 
 use super::*;
 
@@ -62,7 +62,6 @@ fn shown_at<'a>(
         interactive,
         colours,
         dims: colours,
-        alerts: Default::default(),
         has_trackers: true,
         seeks_peers: false,
         time,
@@ -133,15 +132,58 @@ fn lines_about_members_that_come_and_go_are_dimmed() {
 }
 
 #[test]
-fn the_bell_rings_for_messages_to_the_user() {
-    let of = |of| SessionEvent::Notice { re: None, notice: Notice::Alerts { of, chat: None } };
-    let to_ann = message("bob", "Ann?");
-    let events = [ready(None), to_ann.clone(), message("bob", "hi"), message("ann", "ann")];
-    assert_eq!(shown(true, &events).0, "10:54 #lobby bob: Ann?\x07\n10:54 #lobby bob: hi\n");
+fn the_bell_rings_only_at_a_terminal_and_a_mention_stands_out() {
+    let events = [ready(None), message("bob", "Ann?"), SessionEvent::Bell, message("bob", "hi")];
+    assert_eq!(shown(true, &events).0, "10:54 #lobby bob: Ann?\n\x0710:54 #lobby bob: hi\n");
     assert!(!shown(false, &events).0.contains('\x07'));
     assert!(shown_with(true, true, &events).0.contains(" \x1b[7m#lobby\x1b[0m "));
-    let quiet = [ready(None), of(Alerts::Off), to_ann, of(Alerts::All), message("bob", "hi")];
-    assert_eq!(shown(true, &quiet).0, "10:54 #lobby bob: Ann?\n10:54 #lobby bob: hi\x07\n");
+}
+
+#[test]
+fn a_pin_and_its_end_each_have_a_line() {
+    let SessionEvent::Message(Arrival { message: plan, .. }) = message("bob", "the *plan*") else { panic!() };
+    let pinned = |from: Option<&str>, message| SessionEvent::Pinned {
+        group: name("lobby"),
+        from: from.map(name),
+        message,
+    };
+    let chat = Chat::Group(name("lobby"));
+    let events = [
+        pinned(Some("bob"), Some((plan.id, plan.quote(|_| false)))),
+        pinned(Some("cid"), None),
+        pinned(None, None),
+        SessionEvent::History {
+            re: Some(1),
+            chat,
+            part: decury_model::HistoryPart::Pinned,
+            messages: vec![],
+        },
+    ];
+    let (messages, status) = shown(false, &events);
+    assert_eq!(
+        messages,
+        "#lobby * bob pinned: the plan\n#lobby * cid unpinned the message\n#lobby * the pinned message is gone\n"
+    );
+    assert_eq!(status, "#lobby: no message is pinned\n");
+}
+
+#[test]
+fn info_names_those_without_a_reaction() {
+    let members = ["bob", "cid", "dee"].map(|user| (name(user), Receipt::Delivered)).into();
+    let reactions = [("bob", None), ("cid", "👍".parse().ok()), ("dee", None)]
+        .map(|(user, emoji)| (name(user), emoji))
+        .into();
+    let info = SessionEvent::Info {
+        re: None,
+        id: name("0000000000000001.0-1"),
+        members,
+        at_host: vec![],
+        reactions,
+    };
+    assert_eq!(
+        shown(true, &[info]).1,
+        "bob has it\ncid has it\ndee has it\ncid has reacted with 👍\nno reaction from bob, dee\n"
+    );
 }
 
 #[test]
@@ -198,18 +240,34 @@ fn the_history_shows_the_time_of_each_message() {
     };
     let messages = vec![past(1, true), past(2, false)];
     let events = [
-        SessionEvent::History { re: None, chat: Chat::Group(name("lobby")), messages },
-        SessionEvent::History { re: None, chat: Chat::User(name("bob")), messages: vec![past(3, false)] },
-        SessionEvent::History { re: Some(1), chat: Chat::Group(name("lobby")), messages: vec![] },
+        SessionEvent::History {
+            re: None,
+            chat: Chat::Group(name("lobby")),
+            part: Default::default(),
+            messages,
+        },
+        SessionEvent::History {
+            re: None,
+            chat: Chat::User(name("bob")),
+            part: Default::default(),
+            messages: vec![past(3, false)],
+        },
+        SessionEvent::History {
+            re: Some(1),
+            chat: Chat::Group(name("lobby")),
+            part: Default::default(),
+            messages: vec![],
+        },
         SessionEvent::Found {
             re: None,
+            has_more: false,
             messages: vec![FoundMessage {
                 chat: Chat::Group(name("ops")),
                 message: past(4, false),
                 excerpt: vec![],
             }],
         },
-        SessionEvent::Found { re: None, messages: vec![] },
+        SessionEvent::Found { re: None, has_more: false, messages: vec![] },
     ];
     assert_eq!(
         shown(true, &events),
@@ -400,7 +458,20 @@ fn the_members_that_have_a_message_are_named() {
         (members, "bob has it\ncid has received it, and it waits there\ndan does not have it yet\n"),
         (vec![], "it is not known who has this message\n"),
     ] {
-        assert_eq!(shown(true, &[SessionEvent::Info { re: None, id, members, at_host: vec![] }]).1, words);
+        assert_eq!(
+            shown(
+                true,
+                &[SessionEvent::Info {
+                    re: None,
+                    reactions: Default::default(),
+                    id,
+                    members,
+                    at_host: vec![]
+                }]
+            )
+            .1,
+            words
+        );
     }
 }
 
@@ -551,7 +622,13 @@ fn notices_and_answers_use_the_name_that_people_see() {
     for event in [
         SessionEvent::Notice { re: None, notice: Notice::PeerSuspected { group: name("lobby"), user } },
         SessionEvent::Stored { id, to: user, text: Text::plain("hi".into()), carrier: None },
-        SessionEvent::Info { re: None, id, members: vec![(user, Receipt::Delivered)], at_host: vec![] },
+        SessionEvent::Info {
+            re: None,
+            reactions: Default::default(),
+            id,
+            members: vec![(user, Receipt::Delivered)],
+            at_host: vec![],
+        },
         SessionEvent::Nearby { users: vec![user], groups: Vec::new() },
     ] {
         let (_, status) = shown(true, &[SessionEvent::Named { user, name: Some(name("李明")) }, event]);
@@ -568,7 +645,13 @@ fn a_visitor_without_a_page_is_away_in_each_list() {
     let events = [
         SessionEvent::Members { re: None, group: name("lobby"), members, away: vec![] },
         SessionEvent::Users { re: None, users, more_after: None },
-        SessionEvent::Info { re: None, id, members: vec![(pia, Receipt::Delivered)], at_host: vec![pia] },
+        SessionEvent::Info {
+            re: None,
+            reactions: Default::default(),
+            id,
+            members: vec![(pia, Receipt::Delivered)],
+            at_host: vec![pia],
+        },
     ];
     let lists =
         "in #lobby:\n  pia (away since <7>)\nusers:\n  pia (away since <7>)\npia is away, and it is stored\n";

@@ -6,7 +6,9 @@ use decury_model::input::typed::{Typed, text_for};
 use decury_model::messages::rows::Key;
 use decury_model::timeline::Membership;
 use decury_model::timeline::Request;
-use decury_model::{Change, Chat, Command, ErrorCode, Names, PeopleCommand, Response, Sentence, sentence};
+use decury_model::{
+    Change, Chat, Command, ErrorCode, Names, PeopleCommand, Response, Sentence, search_terms, sentence,
+};
 
 use super::log::Log;
 use super::overlay::{Action, Kind, Menu, Overlay};
@@ -17,7 +19,7 @@ use crate::line_editor::line_history::LINE_MAX;
 
 impl App {
     pub(super) fn act(&mut self, action: Action) {
-        self.overlay = None;
+        let former = self.overlay.take();
         self.flash = None;
         match action {
             Action::Close => {}
@@ -82,6 +84,15 @@ impl App {
                 Vec::new(),
             )),
             Action::Search => self.show(Menu::new(Kind::Search, "Search", "", Vec::new())),
+            Action::FindAll => {
+                let find = Command::Find { chat: None, words: self.sought.clone(), is_all: true };
+                if let Some(Overlay::Menu(Menu { kind: Kind::Search, .. })) = former {
+                    self.overlay = former;
+                    self.requests.ask(Asked::Search, find);
+                } else {
+                    self.submit(find);
+                }
+            }
             Action::Menu => self.show(menus::main(&self.state, self.is_attached)),
             Action::Order if self.state.joined_group().is_none() => {
                 self.say(Sentence::words("open a group to see the order of its messages"))
@@ -110,6 +121,7 @@ impl App {
                 Some(find @ Command::Find { .. }) => {
                     if menu.searched != menu.query && self.requests.ask_once(Asked::Search, find) {
                         menu.searched.clone_from(&menu.query);
+                        self.sought = search_terms(&menu.query);
                     }
                     return;
                 }
@@ -309,6 +321,9 @@ impl App {
     }
 
     pub(super) fn submit(&mut self, command: Command) {
+        if let Command::Find { words, .. } = &command {
+            self.sought.clone_from(words);
+        }
         let opened = command.destination();
         // The next lines are not meant for this conversation, even if the change fails.
         if command.changes_group() {

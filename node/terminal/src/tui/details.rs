@@ -70,5 +70,25 @@ pub(super) fn of_message(state: &State, message: &Message) -> String {
     if !reactions.is_empty() {
         lines.push(reactions.join("  "));
     }
+    let silent = without_reaction(state, message);
+    if !silent.is_empty() {
+        lines.push(format!("No reaction from {}", silent.join(", ")));
+    }
     lines.join("\n")
+}
+
+/// Names the other members who have not reacted to a message, whose author may have asked them all to.
+fn without_reaction(state: &State, message: &Message) -> Vec<String> {
+    let Some((_, group)) = state.joined_group() else { return Vec::new() };
+    let is_own = message.delivery.is_some();
+    // A newcomer has the pinned message without its earlier reactions.
+    let is_answered = !message.reactions.is_empty() && !message.flags.contains(&Flag::CaughtUp);
+    if !(is_own || is_answered) || message.flags.contains(&Flag::Withdrawn) {
+        return Vec::new();
+    }
+    let mut silent = Vec::from_iter(group.members.iter().copied().chain(away(group)));
+    silent.retain(|user| *user != message.author && Some(*user) != state.model.me());
+    silent.retain(|user| message.reactions.iter().all(|(_, users)| !users.contains(user)));
+    silent.sort();
+    silent.into_iter().map(|user| state.name(user)).collect()
 }

@@ -1,7 +1,6 @@
 //! Shows what the timeline does not have: the answers to the user's commands, errors, and news.
 
 use decury::base::id::UserName;
-use decury_model::session::mentions::rings;
 use decury_model::{
     Arrival, Chat, DeviceNotice, ErrorCode, FileState, Lifetime, Notice, PeopleNotice, Sentence,
     SessionEvent, UpkeepNotice, sentence,
@@ -22,9 +21,7 @@ impl App {
         if let Some(summary) = summary {
             self.note(summary);
         }
-        if rings(&self.words.settings.alerts, &self.state.model.reader(), event)
-            && !self.outputs.contains(&Output::Bell)
-        {
+        if *event == SessionEvent::Bell && !self.outputs.contains(&Output::Bell) {
             self.outputs.push_back(Output::Bell);
         }
         let is_notice = matches!(event, SessionEvent::Notice { .. });
@@ -82,10 +79,9 @@ impl App {
     /// Takes the answer to a line of the screen's own. Returns whether the user need not be told.
     fn take_answer(&mut self, asked: Asked, event: &SessionEvent) -> bool {
         match (asked, event) {
-            (Asked::Search, SessionEvent::Found { messages, .. }) => {
+            (Asked::Search, SessionEvent::Found { messages, has_more, .. }) => {
                 if let Some(Overlay::Menu(menu @ Menu { kind: Kind::Search, .. })) = &mut self.overlay {
-                    menus::show_found(&self.state, menu, messages);
-                    menu.intro = if messages.is_empty() { "No messages found." } else { "" }.to_owned();
+                    menus::show_found(&self.state, menu, messages, *has_more);
                     self.refill();
                 }
             }
@@ -129,9 +125,9 @@ impl App {
             self.notices.note_quote(words.clone());
         }
         match (event, words) {
-            (SessionEvent::Found { messages, .. }, None) => {
+            (SessionEvent::Found { messages, has_more, .. }, _) if !messages.is_empty() => {
                 let mut menu = Menu::new(Kind::Answer, "Found", "", Vec::new());
-                menus::show_found(&self.state, &mut menu, messages);
+                menus::show_found(&self.state, &mut menu, messages, *has_more);
                 self.show(menu);
             }
             (SessionEvent::History { chat, messages, .. }, None) => {

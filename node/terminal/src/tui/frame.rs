@@ -2,7 +2,7 @@
 
 use decury::base::id::UserName;
 use decury_model::Chat;
-use decury_model::messages::rows::Key;
+use decury_model::messages::rows::{Key, Quote};
 use decury_model::timeline::{Membership, Route};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Layout, Margin, Position, Rect};
@@ -177,8 +177,18 @@ impl App {
             None => usize::from(middle.height).saturating_sub(welcome(middle.width.into()).len() + 2),
         };
         let notices = self.notices.banner(&self.state, middle.width.into(), room);
-        let heights = [Constraint::Length(1), Constraint::Length(notices.len() as u16), Constraint::Min(1)];
-        let [header, banner, log] = middle.layout(&Layout::vertical(heights));
+        let pinned = self.pinned(middle.width.into());
+        let heights = [
+            Constraint::Length(1),
+            Constraint::Length(pinned.is_some().into()),
+            Constraint::Length(notices.len() as u16),
+            Constraint::Min(1),
+        ];
+        let [header, bar, banner, log] = middle.layout(&Layout::vertical(heights));
+        if let Some((row, action)) = pinned {
+            draw_row(&row, bar, buffer);
+            self.areas.clicks.push((bar, action));
+        }
         Text::from(notices).render(banner, buffer);
         self.areas.clicks.push((banner, Action::Notices));
         draw_row(&self.header(header.width.into(), has_members), header, buffer);
@@ -198,6 +208,15 @@ impl App {
             self.areas.messages.extend(id.map(Key::Message));
         }
         self.areas.messages.dedup();
+    }
+
+    /// Returns the bar with the pinned message, which leads to that.
+    fn pinned(&self, columns: usize) -> Option<(Line<'static>, Action)> {
+        let Quote { key: Key::Message(id), said: Some((author, words)), .. } = self.state.pinned()? else {
+            return None;
+        };
+        let row = cut(&format!("{} pinned: {words}", self.state.name(*author)), columns);
+        Some((Line::raw(row).cyan(), Action::Jump(self.state.open?, *id)))
     }
 
     /// Names the open conversation and who reads along. It also stands in for the side panes that do not fit.
@@ -274,9 +293,7 @@ impl App {
             let count = match unread.count {
                 0 if !self.drafts.contains_key(&Some(chat)) => "".into(),
                 0 => "✎".dim(),
-                _ if unread.mentions > 0 || matches!(chat, Chat::User(_)) => {
-                    format!("@{}", counted(unread.count)).cyan().bold()
-                }
+                _ if unread.mentions > 0 => format!("@{}", counted(unread.count)).cyan().bold(),
                 _ => counted(unread.count).bold(),
             };
             let row = sides(if unread.count > 0 { name.bold() } else { name }, count, columns);

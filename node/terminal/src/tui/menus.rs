@@ -1,7 +1,8 @@
 //! What each menu offers. Most items stand for a command that the user could type.
 
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury_model::records::journal_record::FoundMessage;
+use decury_model::messages::rows::Key;
+use decury_model::records::journal_record::{FoundMessage, SEARCH_MAX};
 use decury_model::timeline::{Delivery, Flag, Group, Membership, Message, Standing};
 use decury_model::{Alerts, Chat, FileState, Notice, NoticeChoice, fold};
 
@@ -77,10 +78,18 @@ pub(super) fn conversations(state: &State, mut listed: Vec<Chat>, query: &str) -
 }
 
 /// Fills a menu with the results of a search, the latest first.
-pub(super) fn show_found(state: &State, menu: &mut Menu, messages: &[FoundMessage]) {
+pub(super) fn show_found(state: &State, menu: &mut Menu, messages: &[FoundMessage], has_more: bool) {
+    let is_all = messages.len() > SEARCH_MAX;
     menu.items.clear();
     menu.marks.clear();
-    menu.index = 0;
+    // A user who has asked for more reads on where the list had ended.
+    menu.index = if is_all && menu.kind == Kind::Search { SEARCH_MAX } else { 0 };
+    menu.intro = match (messages.len(), has_more) {
+        (0, _) => "No messages found.".to_owned(),
+        (_, false) => String::new(),
+        (count, true) if is_all => format!("These are the latest {count}. Add a word to find earlier ones."),
+        (count, true) => format!("These are the latest {count}."),
+    };
     for FoundMessage { chat, message, excerpt } in messages.iter().rev() {
         let time = state.local(message.text.written_at.unwrap_or(message.at)).strftime("%e %b %H:%M");
         let sign = if matches!(chat, Chat::User(_)) { "@" } else { "" };
@@ -92,6 +101,9 @@ pub(super) fn show_found(state: &State, menu: &mut Menu, messages: &[FoundMessag
         }
         menu.items.push((label, Action::Jump(*chat, message.id)));
         menu.marks.push(marks);
+    }
+    if has_more && !is_all {
+        menu.items.push(item("Show more", Action::FindAll));
     }
 }
 
@@ -127,6 +139,13 @@ pub(super) fn message(state: &State, id: MessageId, message: &Message) -> Menu {
         items.extend([item("Reply", Action::Reply(id)), item("React", Action::React(id))]);
         items.extend((is_mine && message.file.is_none()).then(|| item("Edit", Action::Edit(id))));
         items.push(item("Copy", Action::Copy(message.text.clone())));
+        if state.pinned().is_some_and(|quote| quote.key == Key::Message(id)) {
+            let question = "Unpin this message for everyone? Only its author can pin it again.".to_owned();
+            items.push(item("Unpin", Action::Confirm(question, "!pin -".to_owned())));
+        } else if is_mine && state.joined_group().is_some() {
+            let question = "Pin this message? Everyone who joins later can read this message.".to_owned();
+            items.push(item("Pin", Action::Confirm(question, format!("!pin {id}"))));
+        }
         let question = "Delete this message for everyone? Others may have read it.".to_owned();
         items.extend(
             is_mine.then(|| item("Delete for everyone", Action::Confirm(question, format!("!unsend {id}")))),
@@ -277,6 +296,7 @@ pub(super) fn main(state: &State, is_attached: bool) -> Menu {
                 begin("Rename the group", "!topic "),
                 item("Group info", Action::Details),
             ]);
+            items.extend(state.pinned().map(|_| run("Show the pinned message", "!pin".to_owned())));
             if state.join_links.contains(&group) {
                 items.push(run("Turn off the code for visitors", "!visitors off".to_owned()));
             }

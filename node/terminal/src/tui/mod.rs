@@ -134,6 +134,8 @@ pub struct App {
     has_colours: bool,
     has_focus: bool,
     shows_order: bool,
+    /// The words and phrases of the last search.
+    sought: Vec<String>,
     is_quitting: bool,
     /// Whether the node runs on after this screen.
     is_attached: bool,
@@ -177,6 +179,7 @@ impl App {
             downloads,
             has_focus: true,
             shows_order: false,
+            sought: Vec::new(),
             is_quitting: false,
             is_attached: false,
             last_words: Vec::new(),

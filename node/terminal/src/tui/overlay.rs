@@ -59,6 +59,8 @@ pub(super) enum Action {
     Notices,
     Switcher,
     Search,
+    /// Repeats the last search for all its messages.
+    FindAll,
     Menu,
     Order,
     Help,

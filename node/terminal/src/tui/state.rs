@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use decury::base::id::{GroupName, UserName};
-use decury_model::messages::rows::{UNREAD_MAX, Unread};
+use decury_model::messages::rows::{Quote, UNREAD_MAX, Unread};
 use decury_model::timeline::{Conversation, Group, Membership, Person, Scene, Standing};
 use decury_model::{Chat, Naming, ScreenNames};
 use jiff::tz::TimeZone;
@@ -60,6 +60,11 @@ impl State {
         let Some(Chat::Group(name)) = self.open else { return None };
         let group = self.group()?;
         matches!(group.membership, Membership::Member | Membership::Invited).then_some((name, group))
+    }
+
+    /// Returns the open conversation's pinned message.
+    pub(super) fn pinned(&self) -> Option<&Quote> {
+        self.conversation(self.open?)?.pinned.as_ref()
     }
 
     pub(super) fn person(&self, user: UserName) -> Option<&Person> {

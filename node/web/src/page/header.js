@@ -9,10 +9,10 @@ import { joined, t, tn } from './language.js';
 import { isConnected } from './link.js';
 import { ORDER_NAMES, faceOf, named, titleOf, titled, visitorMark } from './names.js';
 import { readersOfPrivate } from './privacy.js';
-import { awayFrom, groupOf, isFormer, isGroup, me, personOf, scene, shown } from './scene.js';
+import { awayFrom, conversationOf, groupOf, isFormer, isGroup, me, personOf, scene, shown } from './scene.js';
 import { showSettings } from './settings.js';
 import { badge, counted, reach } from './sidebar.js';
-import { view } from './view.js';
+import { seek, view } from './view.js';
 import { listed } from './words.js';
 
 /** @import { Item } from './sheet.js' */
@@ -32,8 +32,19 @@ export function drawHeader() {
   setText($('#title'), chat ? titleOf(chat) : 'Decury');
   setText($('#subtitle'), chat && readersOf(chat));
   $('#details').hidden = !chat;
+  drawPinned(chat);
   $('#questions').hidden = !chat || !openQuestions(chat).length;
   $('#invite').hidden = !isGroup(chat) || isFormer(chat) || Boolean(me.host);
+}
+
+/** @param {string} chat */
+function drawPinned(chat) {
+  const { key, said } = conversationOf(chat)?.pinned ?? {};
+  $('#pinned').hidden = !said;
+  if (!key || !said) return;
+  setText($('#pinned b'), t('{name} pinned:', { name: named(said[0]) }));
+  setText($('#pinned bdi'), said[1]);
+  $('#pinned').onclick = () => seek(key, 'start');
 }
 
 /** @param {string} chat */

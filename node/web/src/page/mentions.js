@@ -1,6 +1,7 @@
 // Completes `@` and the start of a name in the line.
 
 import { $, make } from './dom.js';
+import { t } from './language.js';
 import { avatar, nameOf } from './names.js';
 import { groupOf } from './scene.js';
 import { view } from './view.js';
@@ -14,6 +15,11 @@ const list = $('#mentions');
 let offered = [];
 let chosen = 0;
 
+// Translators: after "@", this calls all members. It must be one of the words in node/model/src/session/mentions.rs.
+const EVERYONE = t('@all');
+/** @param {string} user A member, or `EVERYONE`. */
+const wordFor = (user) => (user === EVERYONE ? user.slice(1) : nameOf(user));
+
 /** Behind a letter, the sign belongs to an address. But some scripts put no space between words. */
 const MENTION = /(?:^|[^\p{L}\p{N}_]|[\p{scx=Han}\p{scx=Hira}\p{scx=Kana}\p{sc=Thai}])[@＠]([^\s@＠]*)$/u;
 const typed = () => line.value.slice(Math.max(0, line.selectionStart - 80), line.selectionStart).match(MENTION)?.[1];
@@ -25,8 +31,8 @@ function offer(users, index = 0) {
     'div',
     // A press must leave the focus, and a phone's keyboard, in the line.
     { id: `mention-${place}`, class: 'entry', role: 'option', 'aria-selected': place === index, onmousedown: () => false, onclick: () => complete(user) },
-    avatar(user),
-    make('bdi', {}, nameOf(user)),
+    avatar(user, wordFor(user)),
+    make('bdi', {}, wordFor(user)),
   )));
   for (const [name, id] of [['aria-controls', 'mentions'], ['aria-activedescendant', `mention-${index}`]]) {
     if (users.length) line.setAttribute(name, id);
@@ -43,7 +49,7 @@ const exact = (user) => Object.entries(groupOf(view.chat)?.mentions ?? {}).find(
 
 /** @param {string} user */
 function complete(user) {
-  line.setRangeText(`${exact(user) ?? nameOf(user)} `, line.selectionStart - (typed() ?? '').length, line.selectionStart, 'end');
+  line.setRangeText(`${exact(user) ?? wordFor(user)} `, line.selectionStart - (typed() ?? '').length, line.selectionStart, 'end');
   line.dispatchEvent(new Event('input'));
 }
 
@@ -54,10 +60,11 @@ export function completeMentions(members) {
   line.addEventListener('input', () => {
     const start = typed();
     /** @param {string} user */
-    const fits = (user) => [user, ...nameOf(user).split(' ')].some((word) => beginsWith(word, start ?? ''));
+    const fits = (user) => [user, ...wordFor(user).split(' ')].some((word) => beginsWith(word, start ?? ''));
     // After a whole name, Enter sends.
-    const isWhole = members().some((user) => (user === start || nameOf(user) === start) && !exact(user));
-    offer(start === undefined || isWhole ? [] : members().filter(fits).sort());
+    const all = groupOf(view.chat) ? [...members().sort(), EVERYONE] : [];
+    const isWhole = all.some((user) => (user === start || wordFor(user) === start) && !exact(user));
+    offer(start === undefined || isWhole ? [] : all.filter(fits));
   });
   line.addEventListener('blur', endCompletion);
   line.form?.addEventListener('submit', endCompletion);

@@ -13,8 +13,8 @@ import { markup } from './markup.js';
 import { duration, frameStyle, hasPreview, isVoice } from './media.js';
 import { avatar, hue, nameOf, named, visitorMark } from './names.js';
 import { previewOf } from './previews.js';
-import { choicesFor, reactionsTo, shortcutsFor } from './responses.js';
-import { findMessage, groupOf, isFormer, isGroup, me, personOf } from './scene.js';
+import { choicesFor, isPinned, reactionsTo, shortcutsFor } from './responses.js';
+import { awayFrom, findMessage, groupOf, isFormer, isGroup, me, personOf } from './scene.js';
 import { timeOfDay } from './times.js';
 import { open, pick, seek, view } from './view.js';
 import { direction, isolated, listed } from './words.js';
@@ -104,7 +104,7 @@ export function messageRow(message, place) {
       ])],
       reactions.length > 0 && [`reactions ${reacted}`, () => reactionsTo(message)],
       ...changesOf(view.chat, key),
-      states.picked && [`about ${choosable} ${reacted} ${whyWaiting(message)}`, () => about(message), (/** @type {Element} */ menu) => setText($('.spread', menu), listed([deliveryInWords(message), ...receiversOfPicture(message)]))],
+      states.picked && [`about ${choosable} ${reacted} ${whyWaiting(message)} ${isPinned(message)}`, () => about(message), (/** @type {Element} */ menu) => setText($('.spread', menu), listed([deliveryInWords(message), ...receiversOfPicture(message)]))],
     ]);
   };
   return [JSON.stringify([view.chat, key, Boolean(at), states.unsent]), () => row(key, Boolean(at)), refresh];
@@ -274,8 +274,19 @@ function caption({ caption: text, caption_parts: parts }) {
 function about(message) {
   const { reactions, flags, file } = message;
   const reactors = listed(reactions.map(([emoji, users]) => `${isolated(emoji)} ${joined(users.map(named))}`));
-  const remarks = [...flags.map((flag) => REMARKS[flag]), file && savedAt(file), reactors].map((text) => text && make('p', { class: 'soft' }, text));
+  const remarks = [...flags.map((flag) => REMARKS[flag]), file && savedAt(file), reactors, withoutReaction(message)].map((text) => text && make('p', { class: 'soft' }, text));
   return make('div', { class: 'about' }, ...choicesFor(message), make('p', { class: 'soft spread', 'aria-live': 'off' }), ...remarks, whyWaiting(message) && question());
+}
+
+/** @param {KeyedMessage} message Its author may have asked everyone to confirm it with a reaction. */
+function withoutReaction({ author, reactions, flags }) {
+  const group = groupOf(view.chat);
+  // A newcomer has the pinned message without its earlier reactions.
+  const isAnswered = reactions.length > 0 && !flags.includes('caught_up');
+  if (!group || flags.includes('withdrawn') || (author !== me.user && !isAnswered)) return undefined;
+  const known = [author, me.user, ...reactions.flatMap(([, users]) => users)];
+  const silent = [...group.members, ...awayFrom(group)].filter((user) => !known.includes(user)).sort();
+  return silent.length > 0 && t('No reaction from {names}', { names: joined(silent.map(named)) });
 }
 
 /** Returns the answers to the question for which the messages of a private conversation wait. */

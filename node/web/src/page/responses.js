@@ -10,7 +10,9 @@ import { canForward, forward } from './forwarding.js';
 import { icon } from './icons.js';
 import { joined, t } from './language.js';
 import { named } from './names.js';
-import { isFormer, me } from './scene.js';
+import { close } from './notices.js';
+import { conversationOf, isFormer, isGroup, me } from './scene.js';
+import { command, confirmFirst } from './sheet.js';
 import { pick, view } from './view.js';
 
 /** @import { KeyedMessage } from './scene.js' */
@@ -49,6 +51,23 @@ export function shortcutsFor(message) {
   return make('div', { class: 'shortcuts', 'aria-live': 'off' }, ...responses, button('more', t('More'), () => pick(message.key)));
 }
 
+/** @param {KeyedMessage} message */
+export const isPinned = ({ key }) => conversationOf(view.chat)?.pinned?.key === key;
+
+/** @type {(chat: string, message: KeyedMessage) => void} */
+function askToPin(chat, { key }) {
+  confirmFirst({ title: t('Pin this message?'), text: t('Everyone who joins later can read this message.'), yes: t('Pin') }, async () => {
+    await command(`!pin ${key}`, chat);
+    // The node's answer says the same.
+    close(({ kind }) => kind === 'pinning');
+  });
+}
+
+/** @param {string} chat */
+function askToUnpin(chat) {
+  confirmFirst({ title: t('Unpin this message for everyone?'), text: t('Only its author can pin it again.'), yes: t('Unpin') }, () => command('!pin -', chat));
+}
+
 /**
  * Returns the rows of buttons for a chosen message.
  * @param {KeyedMessage} message
@@ -82,6 +101,7 @@ export function choicesFor(message) {
       copy,
       download,
       canForward(message) && button(t('Forward'), () => forward(message)),
+      isPinned(message) ? button(t('Unpin'), () => askToUnpin(chat)) : isOwn && isGroup(chat) && button(t('Pin'), () => askToPin(chat, message)),
       isOwn && isText && button(t('Edit'), () => setContext({ edits: message })),
       isOwn && button(t('Delete for everyone'), () => askToDelete(chat, message)),
     ),

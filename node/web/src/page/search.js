@@ -13,11 +13,9 @@ import { capitalised, direction, isolated } from './words.js';
 /** @import { Failure, NodeEvent } from './link.js' */
 /** @import { Item } from './sheet.js' */
 
-/** The node finds this many messages at most. */
-const FOUND_MAX = 50;
 /** Results that stay on the screen are renewed, because a message may be edited or deleted. */
 const FRESH_MS = 5000;
-/** @type {{ words: string[], messages: NodeEvent[], failure?: Failure, at: number }} */
+/** @type {{ words: string[], messages: NodeEvent[], more?: boolean, isAll?: boolean, failure?: Failure, at: number }} */
 const NOTHING = { words: [], messages: [], at: 0 };
 
 /** @type {HTMLInputElement} */
@@ -56,33 +54,35 @@ export function drawSearch() {
   if (!words.length) found = NOTHING;
   const isAnswered = words.join(' ') === found.words.join(' ');
   const isOld = words.length > 0 && performance.now() - found.at > FRESH_MS && !document.hidden && Boolean(input.offsetParent);
-  if ((!isAnswered || isOld) && !isAsking && isConnected()) search(words);
+  if ((!isAnswered || isOld) && !isAsking && isConnected()) search(words, isAnswered && found.isAll);
   update($('#found'), found.messages.map(result));
   if (isAnswered) $('#found').removeAttribute('aria-busy');
   else $('#found').setAttribute('aria-busy', 'true');
   const text = words.length ? outcome(isAnswered) : '';
   update($('#outcome'), [text && [text, () => make('span', {}, text)]]);
+  $('#more').hidden = !isAnswered || !found.more || found.isAll;
 }
 
-/** @param {string[]} words */
-async function search(words) {
+/** @type {(words: string[], isAll?: boolean) => Promise<void>} */
+async function search(words, isAll) {
   isAsking = true;
   const chat = scope;
-  const { messages = [], failure } = await ask({ find: input.value, in: chat || undefined }).catch((error) => ({ failure: error }));
+  const { messages = [], more, failure } = await ask({ find: input.value, all: isAll, in: chat || undefined }).catch((error) => ({ failure: error }));
   isAsking = false;
   // Without a connection, the search waits for the next one.
-  if (chat === scope && isConnected()) found = { words, messages: messages.reverse(), failure, at: performance.now() };
+  const isOvertaken = found.isAll && !isAll && `${words}` === `${found.words}`;
+  if (chat === scope && isConnected() && !isOvertaken) found = { words, messages: messages.reverse(), more, isAll, failure, at: performance.now() };
   draw();
 }
 
 /** @param {boolean} isAnswered */
 function outcome(isAnswered) {
-  const { messages, failure } = found;
+  const { messages, more, isAll, failure } = found;
   if (!isAnswered && !isConnected()) return t('The search waits for the connection.');
   if (!isAnswered) return messages.length ? '' : t('Searching …');
   if (failure) return failure.page_text ?? capitalised(failure.text);
   if (!messages.length) return t('No messages found');
-  return messages.length < FOUND_MAX ? '' : t('These are the latest {number}. Add a word to find earlier ones.', { number: FOUND_MAX });
+  return more && isAll ? t('These are the latest {number}. Add a word to find earlier ones.', { number: messages.length }) : '';
 }
 
 /** @type {(message: NodeEvent) => Item} */
@@ -103,6 +103,11 @@ function result(message) {
 }
 
 $('#scope button').onclick = () => beginSearch();
+$('#more').onclick = () => {
+  found = { ...found, isAll: true, at: -Infinity };
+  [...$('#found').querySelectorAll('button')].pop()?.focus();
+  draw();
+};
 input.oninput = () => {
   $('#lists').scrollTop = 0;
   draw();

@@ -114,7 +114,9 @@ function conversationEntry(conversation) {
     $('.end small', element).dataset.latest = at ? briefTime(new Date(at / 1000)) : '';
     element.classList.toggle('muted', conversation.is_muted);
     const sign = () => make('span', { role: 'img', 'aria-label': t('Muted'), title: t('Muted') }, icon('muted'));
-    update($('.end > span', element), [conversation.is_muted && ['muted', sign], ...badge(unread)]);
+    const call = () => make('span', { class: 'call', role: 'img', 'aria-label': t('Mentions'), title: t('Mentions') }, '@');
+    const isCalled = isGroup(chat) && conversation.unread.mentions > 0;
+    update($('.end > span', element), [conversation.is_muted && ['muted', sign], isCalled && ['call', call], ...badge(unread)]);
   }];
 }
 

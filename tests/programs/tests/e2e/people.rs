@@ -245,3 +245,21 @@ fn an_open_group_is_offered_to_become_secret() {
     assert_eq!(joined["open"], false, "{joined}");
     gets(&ann, "message", &send(&mut bob, "among us"));
 }
+
+#[test]
+fn a_program_follows_a_pin_and_sees_who_has_reacted() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let [mut ann, mut bob] = world.lobby(&tracker, "causal", ["ann", "bob"]);
+    let plan = ask(&mut ann, "the plan")["id"].clone();
+    assert_eq!(ask(&mut ann, "!pin last")["text"], "everyone who joins later can read this message");
+    let pinned = bob.event("the pin", |event| event["event"] == "pinned");
+    assert_eq!([&pinned["group"], &pinned["id"], &pinned["from"]], [&"lobby".into(), &plan, &"ann".into()]);
+    assert_eq!(ask(&mut bob, "!pin")["messages"][0]["text"], "the plan");
+
+    bob.types("!react ann +1");
+    bob.types("!pin -");
+    let unpinned = ann.event("its end", |event| event["event"] == "pinned" && event["from"] == "bob");
+    assert!(unpinned.get("id").unwrap().is_null());
+    assert_eq!(ask(&mut ann, "!info last")["members"][0]["emoji"], "👍");
+}

@@ -13,6 +13,7 @@ use decury_model::{Chat, Names, Restored, StoreReply, StoreTask};
 
 use super::diary::Diary;
 use super::meetings::{self, Meeting};
+use super::pins::Holder;
 use super::setup::Setup;
 use super::texts::{marker, serial};
 use super::{Verdict, require};
@@ -132,7 +133,7 @@ pub(super) fn is_notified(setup: &Setup, diary: &Diary, host: HostId) -> Verdict
     let user = &diary.users[host.0];
     let Some(disk) = &user.disk else { return Ok(()) };
     let is_read = |id| diary.is_read(setup, host, id);
-    let missing = user.desktop.missing(disk, is_read);
+    let missing = user.desktop.missing(setup.name(host), disk, is_read);
     require(missing.is_none(), "notifications", || format!("{host} shows none for {missing:?}"))
 }
 
@@ -210,6 +211,12 @@ struct Store<'a> {
     times: BTreeMap<MessageId, u64>,
 }
 
+impl Store<'_> {
+    fn holder(&self) -> Holder<'_> {
+        Holder { host: self.host, disk: self.disk, times: &self.times }
+    }
+}
+
 fn times(disk: &NodeDisk, chat: Chat) -> BTreeMap<MessageId, u64> {
     disk.listed(chat).into_iter().map(|listed| (listed.id, listed.sort_time)).collect()
 }
@@ -272,6 +279,7 @@ pub(super) fn all(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
                 format!("{} has none for {}", one.host, other.host)
             })?;
             same_group(&duty, one, other)?;
+            diary.pins.check_spread(setup, &diary.deletions, &one.holder(), &other.holder())?;
             // The other user's name differs on both sides, except between one user's computers.
             let chats = match one.name == other.name {
                 true => setup.hosts().map(|host| [Chat::User(setup.name(host)); 2]).collect(),
@@ -283,6 +291,7 @@ pub(super) fn all(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
             }
             withdrawals(one, other, Chat::Group(setup.group), Chat::Group(setup.group))?;
         }
+        diary.pins.check_shown(setup, &one.holder())?;
         causality(&duty, &stores, one)?;
         unread_marks(setup, diary, one)?;
         diary.deletions.check_disk(setup, members, one.host, one.disk)?;

@@ -177,7 +177,7 @@ impl Deletions {
 }
 
 /// Returns the numbers of all texts among some bytes.
-fn numbers_in(bytes: &[u8]) -> Vec<u64> {
+pub(super) fn numbers_in(bytes: &[u8]) -> Vec<u64> {
     /// More bytes than a marker has.
     const REACH: usize = 16;
     let starts = (0..bytes.len()).filter(|&at| bytes[at..].starts_with(b"text"));

@@ -24,6 +24,7 @@ use super::deletions::Deletions;
 use super::folders::is_whole;
 use super::meetings::{Meeting, Meetings};
 use super::notifications::Desktop;
+use super::pins::Pins;
 use super::setup::Setup;
 use super::texts::{marker, number_in, serial};
 use super::{Verdict, require};
@@ -232,6 +233,7 @@ pub(super) struct Diary {
     /// The texts that their authors have deleted.
     pub(super) deleted: BTreeSet<u64>,
     pub(super) deletions: Deletions,
+    pub(super) pins: Pins,
     /// The texts that were deleted before anyone but their writers had read them.
     pub(super) recalled: BTreeSet<u64>,
     /// The file of each message that has one.
@@ -304,11 +306,16 @@ impl Diary {
     }
 
     pub(super) fn note_invitation(&mut self, setup: &Setup, inviter: HostId, newcomer: HostId) {
+        self.note_past(setup, inviter, newcomer);
+        self.users[newcomer.0].joined = Some(self.evening);
+    }
+
+    /// Notes what was written before a newcomer or a visitor comes.
+    pub(super) fn note_past(&mut self, setup: &Setup, inviter: HostId, newcomer: HostId) {
         let past = self.users[inviter.0].disk.iter().flat_map(|disk| disk.listed(Chat::Group(setup.group)));
         let past: Vec<MessageId> = past.map(|listed| listed.id).collect();
         self.users[newcomer.0].recent = self.deletions.count_recent(setup, inviter, &past);
         self.users[newcomer.0].past = past;
-        self.users[newcomer.0].joined = Some(self.evening);
     }
 
     pub(super) fn has_run(&self, host: HostId) -> bool {
@@ -389,6 +396,9 @@ impl Diary {
         user.last_private = None;
         user.desktop = Desktop::default();
         user.desktop.is_new = is_new;
+        if let Some(line) = user.disk.as_ref().and_then(|disk| disk.pinned(setup.group)) {
+            user.desktop.note_pinned(line.id);
+        }
         user.shown.clear();
         user.withdrawn.clear();
         user.removed.clear();
@@ -464,6 +474,10 @@ impl Diary {
             &SessionEvent::Amended { chat, id, change: Change::Unsend, .. } => {
                 _ = user.withdrawn.insert((chat, id))
             }
+            SessionEvent::Amended { chat, id, change: Change::Edit(text), .. } => {
+                user.desktop.note_edit(setup.name(host), *chat, *id, &Text::plain(text.clone()));
+            }
+            SessionEvent::Pinned { message: Some((id, _)), .. } => user.desktop.note_pinned(*id),
             &SessionEvent::Sent { id, .. } => self.note_sent(host, id),
             SessionEvent::File { file, .. } if file.state == FileState::Complete && file.by.is_none() => {
                 self.count("downloads");
@@ -575,7 +589,8 @@ impl Diary {
         Ok(())
     }
 
-    /// Checks that sync brings nothing that is older than the history which the user has got as a newcomer.
+    /// Checks that sync brings nothing that is older than the history which the user has got as a newcomer, except what its author has
+    /// pinned.
     fn check_floor(&self, setup: &Setup, host: HostId, id: MessageId) -> Verdict {
         // Promised: "If those who are online when Dee joins have missed messages, she may later get those too, although they were written before she joined."
         let past = &self.users[setup.owner(host).0].past;
@@ -583,7 +598,10 @@ impl Diary {
         let is_own = |other: &HostId| *other != host && setup.owner(*other) == setup.owner(host);
         let is_caught_up =
             setup.hosts().filter(is_own).any(|own| self.users[own.0].caught_up.contains_key(&id));
-        if past[..past.len().saturating_sub(setup.history())].contains(&id) && !is_caught_up {
+        if past[..past.len().saturating_sub(setup.history())].contains(&id)
+            && !is_caught_up
+            && !self.pins.public.contains(&id)
+        {
             return Err(("floors", format!("{host} gets {id}, which was written before it joined")));
         }
         Ok(())

@@ -158,10 +158,11 @@ impl HouseholdRun<'_> {
         let has_tablet = self.setup.tablet().is_some_and(|tablet| self.has_joined(tablet));
         let stolen = if has_tablet { None } else { laptop };
         let has_one_computer = |user| self.computers(user).len() == 1;
-        match (rng.below(10), stolen) {
+        match (rng.below(11), stolen) {
             _ if self.syncing_people().len() < 2 => None,
             (8, _) if laptop.is_some() => Some(Story::FullGroup),
             (9, _) if laptop.is_some() => laptop.map(Story::Move),
+            (10, _) => Some(Story::PlanWithVisitor),
             (3, _) => Some(Story::HandOver),
             (4, _) => Some(Story::Continuation),
             // A member whose program knows nothing of retired keys passes messages on to them.

@@ -148,7 +148,7 @@ impl Person for Member {
     }
 
     fn before_commit(&mut self, tasks: &[StoreTask], _: &mut HostContext<'_>) {
-        let Diary { users, deletions, all_had, .. } = &mut *self.diary.borrow_mut();
+        let Diary { users, deletions, pins, all_had, .. } = &mut *self.diary.borrow_mut();
         let user = &mut users[self.host.0];
         // The program may be killed before it reports what the user has read.
         for task in tasks {
@@ -160,6 +160,7 @@ impl Person for Member {
                 StoreTask::Append(JournalRecord::Accepted(accepted)) => {
                     user.note_accepted(accepted);
                     deletions.note_accepted(accepted);
+                    pins.note_accepted(accepted);
                 }
                 StoreTask::Append(JournalRecord::Erased(_, erasure, _)) => user.note_erased(erasure, all_had),
                 StoreTask::Append(JournalRecord::Moved(Chat::Group(_), moved)) => {

@@ -2,7 +2,7 @@
 //!
 //! On each *evening*, some users start their programs or open their laptops, write and end, often before sync has finished.
 //! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `albums`, `mishaps`, `regrets`, `strangers`, `lost_keys`, `corrections`, a `club`, `visits`,
-//! `turns`, `comebacks`, `moves` and other `endings`. `host` runs a session, `program` a member of the library,
+//! `turns`, `comebacks`, `plans`, `moves` and other `endings`. `host` runs a session, `program` a member of the library,
 //! `answers` lets its user follow the screen, `diary` notes what each user has typed and got, `meetings` who
 //! has met whom, and `checks` has what must hold once members have met.
 
@@ -24,6 +24,8 @@ mod meetings;
 mod mishaps;
 mod moves;
 mod notifications;
+mod pins;
+mod plans;
 mod program;
 mod regrets;
 mod setup;
@@ -74,7 +76,7 @@ fn require(holds: bool, promise: &'static str, what: impl FnOnce() -> String) ->
 /// The number of runs in which each of the [`STORIES`] is sure to occur.
 const ALL_STORIES_WITHIN: u64 = 500;
 /// The stories, by the names under which they are counted. Each returns early if the household lacks its cast.
-const STORIES: [&str; 48] = [
+const STORIES: [&str; 51] = [
     "a Pi that joined first",
     "accomplices",
     "albums",
@@ -110,6 +112,9 @@ const STORIES: [&str; 48] = [
     "older stores beside newer files",
     "photos sent twice",
     "photos through a third member",
+    "plans for newcomers",
+    "plans for visitors",
+    "plans that are deleted",
     "recalled letters",
     "removals",
     "restored backups",
@@ -238,7 +243,7 @@ impl HouseholdRun<'_> {
         let twin = self.setup.twin().into_iter().chain(self.setup.tablet()).find(|it| !self.has_joined(*it));
         let twin = twin.filter(|twin| self.members().contains(&self.setup.owner(*twin)));
         let laptop = self.setup.twin().filter(|twin| self.members().contains(twin));
-        match (rng.below(32), stranger, twin) {
+        match (rng.below(35), stranger, twin) {
             (0 | 1, Some(newcomer), _) => Story::Invitation(newcomer),
             (2, ..) if self.people().len() > 3 => Story::Removal,
             (3 | 4, ..) if self.setup.has_backups => Story::BackupOrRestore,
@@ -257,6 +262,7 @@ impl HouseholdRun<'_> {
             (23..26, ..) => Story::Mishap,
             (26 | 27, ..) if laptop.is_some() => Story::Turns,
             (28 | 29, ..) => Story::Comeback,
+            (32.., newcomer, _) => Story::Plan(newcomer),
             _ => Story::Evening,
         }
     }
@@ -295,6 +301,8 @@ impl HouseholdRun<'_> {
             Story::Turns => self.turns(),
             Story::FullGroup => self.full_group(),
             Story::Comeback => self.comeback(),
+            Story::Plan(newcomer) => self.plan(newcomer, false),
+            Story::PlanWithVisitor => self.plan(None, true),
             Story::Move(laptop) => self.move_to(laptop),
         }
     }
@@ -544,6 +552,9 @@ impl HouseholdRun<'_> {
             .flat_map(|disk| disk.messages(chat))
             .collect::<Vec<_>>();
         let target = lines.get(self.rng.below(lines.len().max(1) as u64) as usize);
+        if self.setup.has_pins && chat.group().is_some() && self.rng.chance(1, 8) {
+            return self.pin_line(host, &lines, &text);
+        }
         match (self.rng.below(8), target, chat) {
             (0, Some(target), _) => format!("!react {} +1", target.id),
             (1, Some(target), _) if target.from == self.setup.name(host) => {

@@ -51,6 +51,9 @@ pub(super) struct Setup {
     /// Whether the user with a second computer also gets a third one, which is the last but one.
     #[serde(default)]
     pub(super) has_tablet: bool,
+    /// Whether people pin messages on ordinary evenings.
+    #[serde(default)]
+    pub(super) has_pins: bool,
 }
 
 impl Setup {
@@ -79,6 +82,7 @@ impl Setup {
             has_deletions: true,
             has_small_caches: rng.chance(3, 4),
             has_tablet,
+            has_pins: true,
         }
     }
 

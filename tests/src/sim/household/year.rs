@@ -44,6 +44,8 @@ pub(super) enum Story {
     FullGroup,
     Comeback,
     Move(HostId),
+    Plan(Option<HostId>),
+    PlanWithVisitor,
 }
 
 /// All that decides a run.

@@ -73,6 +73,8 @@ impl SessionHost {
             | SessionEvent::Amended { .. }
             | SessionEvent::Named { .. }
             | SessionEvent::Titled { .. }
+            | SessionEvent::Pinned { .. }
+            | SessionEvent::Bell
             | SessionEvent::Door { .. }
             | SessionEvent::Over(_)
             | SessionEvent::Copies(_)

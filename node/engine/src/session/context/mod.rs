@@ -54,7 +54,7 @@ use decury_model::groups::invitation::most_useful;
 use decury_model::messages::rows::{MessageRange, Receipt};
 use decury_model::payload::group_codec;
 use decury_model::payload::stamp::Stamp;
-use decury_model::timeline::{Timeline, lines};
+use decury_model::timeline::{ReadMark, Timeline, lines};
 use decury_model::{
     Arrival, Chat, ErrorCode, Invitation, JournalRecord, Login, Notice, Restored, Sentence, SessionEvent,
     StoreTask, Title,
@@ -507,9 +507,11 @@ impl Core {
         self.append(JournalRecord::Settled { id });
     }
 
-    pub(crate) fn mark_read(&mut self, re: Option<u64>, chat: Chat, id: MessageId) {
-        self.append(JournalRecord::Read { chat, id });
-        self.emit(SessionEvent::Read { re, chat, id });
+    pub(crate) fn mark_read(&mut self, re: Option<u64>, ReadMark { chat, mark, message }: ReadMark) {
+        self.append(JournalRecord::Read { chat, id: mark });
+        if let Some(id) = message {
+            self.emit(SessionEvent::Read { re, chat, id });
+        }
     }
 
     /// Sends a message to a group that the user is leaving, if there is room.

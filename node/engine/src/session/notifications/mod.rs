@@ -1,11 +1,12 @@
 //! Decides which messages notify the user: those that the user wants to hear of, and has read on no computer.
 //!
 //! A message waits for others that may come with it, and for the news that it is read elsewhere. Then the store says which
-//! are still unread, and one notification covers them all. `questions` does the same for notices.
+//! are for the user, and one notification covers those that are still unread. The bell also rings for those that a screen has
+//! shown, since a terminal may not know whether anyone looks at it. `questions` does the same for notices.
 
 mod questions;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use decury::base::id::{GroupName, MessageId};
@@ -13,10 +14,11 @@ use decury::base::recent::Recent;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
 use decury_model::records::journal_record::HistoryEntry;
-use decury_model::session::mentions::{Me, is_wanted};
+use decury_model::session::mentions::Me;
+use decury_model::session::row_query::{AlertAnswer, AlertQuery, Occasion};
 use decury_model::{
-    Argument, Arrival, Chat, DeviceNotice, Notice, Notification, ScreenNames, Sentence, SessionEvent,
-    StoreTask,
+    Alerts, Argument, Arrival, Change, Chat, DeviceNotice, Notice, Notification, ScreenNames, Sentence,
+    SessionEvent, StoreTask,
 };
 
 use crate::session::context::{Core, Effect, Part};
@@ -33,6 +35,8 @@ const PAUSE: Duration = Duration::from_secs(5);
 const FIRST_SYNC_FOR: Duration = Duration::from_secs(60);
 /// The number of conversations that wait, and of notifications that do.
 const CHATS_MAX: usize = 256;
+/// The number of messages that wait in one conversation. Replies to others are among them, until the store has answered.
+const BATCH_MAX: usize = 1_024;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Notifications {
@@ -40,6 +44,8 @@ pub(crate) struct Notifications {
     waiting: BTreeMap<Chat, Batch>,
     shown_at: Recent<Chat, Instant>,
     ready: VecDeque<Notification>,
+    /// What the bell has not rung for. A message can be in several batches, one after another.
+    unheard: Recent<Occasion, ()>,
     /// Whether this computer has started without messages, and has not met another one of the user since.
     is_new: bool,
     /// Until when earlier messages are part of the first sync.
@@ -49,7 +55,7 @@ pub(crate) struct Notifications {
 
 #[derive(Clone, Debug)]
 struct Batch {
-    messages: Vec<MessageId>,
+    occasions: Vec<Occasion>,
     since: Instant,
     due: Instant,
     has_late: bool,
@@ -58,6 +64,20 @@ struct Batch {
 /// Returns what the user calls a group.
 fn place(names: &ScreenNames, group: GroupName) -> Sentence {
     names.title(group).unwrap_or_else(|| group.to_sentence())
+}
+
+fn me(core: &Core) -> Me {
+    Me::new(Some(core.config.name), core.people.names())
+}
+
+/// Whether a new message is worth asking the store about. Only that knows whom a reply answers.
+fn may_be_wanted(core: &Core, chat: Chat, message: &HistoryEntry) -> bool {
+    let is_possible = || {
+        core.config.alerts.of(chat) == Alerts::All
+            || message.text.reply_to().is_some()
+            || me(core).is_for_me(chat, message, false)
+    };
+    message.from != core.config.name && is_possible()
 }
 
 fn worded(core: &Core, chat: Chat, messages: Vec<MessageId>, latest: &HistoryEntry) -> Notification {
@@ -74,6 +94,7 @@ impl Notifications {
             waiting: BTreeMap::new(),
             shown_at: Recent::new(CHATS_MAX),
             ready: VecDeque::new(),
+            unheard: Recent::new(BATCH_MAX),
             is_new: core.sort_times.is_empty(),
             silent_until: None,
             has_given_up: false,
@@ -93,7 +114,6 @@ impl Notifications {
         if !core.config.notifies || self.has_given_up {
             return;
         }
-        let rules = &core.config.alerts;
         match event {
             SessionEvent::Notice { notice: Notice::Device(DeviceNotice::Met), .. } if self.is_new => {
                 self.is_new = false;
@@ -105,30 +125,51 @@ impl Notifications {
             {
                 self.silent_until = Some(core.now + FIRST_SYNC_FOR);
             }
-            SessionEvent::Message(arrival)
-                if is_wanted(rules, &Me::new(Some(core.config.name), core.people.names()), arrival) =>
+            SessionEvent::Message(Arrival { chat, message, origin, .. })
+                if may_be_wanted(core, *chat, message) =>
             {
-                let wait = if arrival.origin.is_late() {
-                    GATHER_FOR
-                } else if core.devices.is_empty() {
-                    Duration::ZERO
-                } else {
-                    READ_ELSEWHERE_WITHIN
-                };
-                self.add(core.now, arrival.chat, arrival.message.id, wait);
+                self.note(core, *chat, Occasion::Arrived(message.id), origin.is_late());
+            }
+            &SessionEvent::Amended { chat, id, from, change: Change::Edit(_), .. }
+                if from != core.config.name && self.silent_until <= Some(core.now) =>
+            {
+                self.note(core, chat, Occasion::Edited(id), false);
             }
             SessionEvent::Notice { re: None, notice } => self.questions.report(core, notice),
             _ => {}
         }
     }
 
-    fn add(&mut self, now: Instant, chat: Chat, id: MessageId, wait: Duration) {
+    /// Notes that a message which has just come is pinned.
+    pub(crate) fn handle_pinned(&mut self, core: &Core, chat: Chat, message: &HistoryEntry) {
+        let is_silent = !core.config.notifies || self.has_given_up || self.silent_until > Some(core.now);
+        if !is_silent && !may_be_wanted(core, chat, message) {
+            self.note(core, chat, Occasion::Arrived(message.id), true);
+        }
+    }
+
+    fn note(&mut self, core: &Core, chat: Chat, occasion: Occasion, is_late: bool) {
+        if core.config.alerts.of(chat) == Alerts::Off {
+            return;
+        }
+        let wait = if is_late {
+            GATHER_FOR
+        } else if core.devices.is_empty() {
+            Duration::ZERO
+        } else {
+            READ_ELSEWHERE_WITHIN
+        };
+        self.unheard.insert(occasion, ());
+        self.add(core.now, chat, occasion, wait);
+    }
+
+    fn add(&mut self, now: Instant, chat: Chat, occasion: Occasion, wait: Duration) {
         if self.waiting.len() >= CHATS_MAX && !self.waiting.contains_key(&chat) {
             return;
         }
         let due = self.shown_at.get(&chat).map_or(now, |at| *at + PAUSE).max(now + wait);
         let batch = self.waiting.entry(chat).or_insert(Batch {
-            messages: Vec::new(),
+            occasions: Vec::new(),
             since: now,
             due,
             has_late: false,
@@ -137,10 +178,10 @@ impl Notifications {
             batch.has_late = true;
             batch.due = due.min(batch.since + GATHER_MAX);
         }
-        if batch.messages.len() == Notification::MESSAGES_MAX {
-            batch.messages.remove(0);
+        if batch.occasions.len() == BATCH_MAX {
+            batch.occasions.remove(0);
         }
-        batch.messages.push(id);
+        batch.occasions.push(occasion);
     }
 
     /// Asks the store about the batches that are complete.
@@ -154,7 +195,15 @@ impl Notifications {
                 batch.due = core.now + GATHER_FOR;
             }
             if batch.due <= core.now {
-                core.journal.request(StoreTask::Unread(chat, batch.messages, core.people.blocked()));
+                let wants_all = core.config.alerts.of(chat) == Alerts::All;
+                let query = AlertQuery {
+                    chat,
+                    occasions: batch.occasions,
+                    wants_all,
+                    me: me(core),
+                    hidden: core.people.blocked(),
+                };
+                core.journal.request(StoreTask::Alerts(Box::new(query)));
             } else {
                 self.waiting.insert(chat, batch);
             }
@@ -162,25 +211,31 @@ impl Notifications {
     }
 
     /// Handles the store's answer. A screen that shows the messages will mark them as read, unless the user leaves it first.
-    pub(crate) fn handle_unread(
-        &mut self,
-        core: &Core,
-        chat: Chat,
-        mut unread: Vec<MessageId>,
-        latest: &HistoryEntry,
-    ) {
-        unread.retain(|id| !core.timeline.is_seen(chat, *id));
-        if unread.is_empty() {
-            return;
+    pub(crate) fn handle_answer(&mut self, core: &mut Core, chat: Chat, answer: AlertAnswer) {
+        let AlertAnswer { wanted, mut unread, latest } = answer;
+        let mut must_ring = false;
+        for occasion in &wanted {
+            must_ring |= self.unheard.remove(occasion).is_some();
         }
+        if must_ring && !core.phase.is_over() {
+            core.emit(SessionEvent::Bell);
+        }
+        unread.retain(|(_, mark)| !core.timeline.is_seen(chat, *mark));
+        let Some(latest) = latest.filter(|_| !unread.is_empty()) else { return };
         let is_paused = self.shown_at.get(&chat).is_some_and(|at| core.now < *at + PAUSE);
         if is_paused || core.timeline.is_watched(chat) {
-            for id in unread {
-                self.add(core.now, chat, id, PAUSE);
+            for (occasion, _) in unread {
+                self.add(core.now, chat, occasion, PAUSE);
             }
         } else if self.ready.len() < CHATS_MAX {
+            // A message counts once, however often it is edited.
+            let mut counted = BTreeSet::new();
+            let ids =
+                unread.iter().rev().map(|(occasion, _)| occasion.message()).filter(|id| counted.insert(*id));
+            let mut messages = Vec::from_iter(ids.take(Notification::MESSAGES_MAX));
+            messages.reverse();
             self.shown_at.insert(chat, core.now);
-            self.ready.push_back(worded(core, chat, unread, latest));
+            self.ready.push_back(worded(core, chat, messages, &latest));
         }
     }
 }

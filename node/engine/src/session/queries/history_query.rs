@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use decury_model::Sentence;
 use decury_model::records::journal_record::{
-    Exported, FoundMessage, HistoryExcess, HistoryResult, StoreTrouble,
+    Exported, HistoryExcess, HistoryPart, HistoryResult, Matches, StoreTrouble,
 };
 use decury_model::{Chat, ErrorCode, JournalRecord, Notice, SessionEvent, StoreTask, english, sentence};
 
@@ -22,6 +22,7 @@ struct PendingQuery {
     re: Option<u64>,
     /// The conversations that may have the history. A search is in all of them.
     chats: Vec<Chat>,
+    part: HistoryPart,
     is_search: bool,
 }
 
@@ -49,9 +50,12 @@ impl HistoryQueries {
     /// Passes a query, a search or an export to the store. Call this only if there is room.
     pub(crate) fn ask(&mut self, core: &mut Core, re: Option<u64>, task: StoreTask) {
         self.is_exporting |= matches!(task, StoreTask::Export(_));
-        let chats = if let StoreTask::Query(query) = &task { query.chats.clone() } else { Vec::new() };
+        let (chats, part) = match &task {
+            StoreTask::Query(query) => (query.chats.clone(), query.part),
+            _ => (Vec::new(), HistoryPart::Latest),
+        };
         let is_search = matches!(task, StoreTask::Search(_));
-        self.queries.push_back(PendingQuery { re, chats, is_search });
+        self.queries.push_back(PendingQuery { re, chats, part, is_search });
         core.journal.request(task);
     }
 
@@ -69,21 +73,21 @@ impl HistoryQueries {
         }
     }
 
-    pub(crate) fn handle_found(&mut self, core: &mut Core, found: Result<Vec<FoundMessage>, StoreTrouble>) {
+    pub(crate) fn handle_found(&mut self, core: &mut Core, found: Result<Matches, StoreTrouble>) {
         let Some(PendingQuery { re, .. }) = self.queries.pop_front() else { return };
         match found {
-            Ok(messages) => core.emit(SessionEvent::Found { re, messages }),
+            Ok(Matches { messages, has_more }) => core.emit(SessionEvent::Found { re, messages, has_more }),
             Err(trouble) => unreadable(core, re, trouble),
         }
     }
 
     pub(crate) fn handle_history(&mut self, core: &mut Core, answer: HistoryResult) {
-        let Some(PendingQuery { re, chats, .. }) = self.queries.pop_front() else { return };
+        let Some(PendingQuery { re, chats, part, .. }) = self.queries.pop_front() else { return };
         let is_mine = |chat: &Chat| chat.group().is_some_and(|group| core.groups.is_member(group));
         match answer {
-            Ok(Some((chat, messages))) => core.emit(SessionEvent::History { re, chat, messages }),
+            Ok(Some((chat, messages))) => core.emit(SessionEvent::History { re, chat, part, messages }),
             Ok(None) => match chats.iter().copied().find(is_mine) {
-                Some(chat) => core.emit(SessionEvent::History { re, chat, messages: Vec::new() }),
+                Some(chat) => core.emit(SessionEvent::History { re, chat, part, messages: Vec::new() }),
                 None => {
                     let text = Sentence::advising(
                         sentence!("no stored messages of that group or user"),

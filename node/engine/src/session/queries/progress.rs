@@ -9,8 +9,7 @@ use decury::endpoint::Spread;
 use decury::machine::Wakeup;
 use decury_model::messages::rows::Receipt;
 use decury_model::records::journal_record::HistoryEntry;
-use decury_model::timeline::PagesSeen;
-use decury_model::{Arrival, Chat, Notice, Origin, SessionEvent, StoreTask};
+use decury_model::{Arrival, Chat, Emoji, Notice, Origin, SessionEvent, StoreTask};
 
 use crate::session::context::{Core, Effect, Part};
 use crate::session::keeper::Keeper;
@@ -40,7 +39,7 @@ struct AskedInfo {
     id: MessageId,
     group: Option<GroupName>,
     members: Vec<(UserName, Receipt)>,
-    /// Whether those states lack nothing. The store then only says when the message came, which decides if a visitor has it.
+    /// Whether those states lack nothing. The store then only adds the reactions, and when the message came.
     is_complete: bool,
 }
 
@@ -115,12 +114,7 @@ impl Progress {
                 members.push((away.name, Receipt::Sent));
             }
         }
-        let PagesSeen(visitors) = core.pages_seen();
-        if members.iter().any(|(user, _)| visitors.contains_key(user)) {
-            return self
-                .ask_store(core, AskedInfo { re, id, group: Some(group), members, is_complete: true });
-        }
-        core.emit(SessionEvent::Info { re, id, members, at_host: Vec::new() });
+        self.ask_store(core, AskedInfo { re, id, group: Some(group), members, is_complete: true });
     }
 
     fn ask_store(&mut self, core: &mut Core, info: AskedInfo) {
@@ -153,7 +147,8 @@ impl Progress {
         let delivered =
             members.iter().filter(|(_, receipt)| *receipt == Receipt::Delivered).map(|(user, _)| *user);
         let at_host = delivered.filter(|user| message.is_some_and(|it| pages.lacks(*user, it, me))).collect();
-        core.emit(SessionEvent::Info { re, id, members, at_host });
+        let reactions = message.map(|message| reactions_to(core, group, message)).unwrap_or_default();
+        core.emit(SessionEvent::Info { re, id, members, at_host, reactions });
     }
 
     /// Whether another `!info` may wait for the store.
@@ -215,6 +210,25 @@ impl WatchedMessage {
         self.reported = states;
         self.reported.iter().any(|(_, state)| matches!(state, Spread::Sent | Spread::Held))
     }
+}
+
+/// Returns who has reacted to a message, and `None` for each other member who hasn't.
+fn reactions_to(
+    core: &Core,
+    group: Option<GroupName>,
+    message: &HistoryEntry,
+) -> BTreeMap<UserName, Option<Emoji>> {
+    let me = core.config.name;
+    let mut reactions = BTreeMap::new();
+    // A newcomer has the pinned message without its earlier reactions.
+    let has_all = message.from == me || !message.caught_up;
+    if has_all && let Some(group) = group {
+        let members = core.company(group).map(|(key, entry)| core.people.name_of(entry.name, key));
+        reactions.extend(members.filter(|user| ![me, message.from].contains(user)).map(|user| (user, None)));
+    }
+    reactions.extend(message.text.reactions().iter().map(|(user, emoji)| (*user, Some(emoji.clone()))));
+    reactions.retain(|user, _| !core.people.is_blocked(*user, None));
+    reactions
 }
 
 /// Returns how far a message has come at the other members, and then for those who are away.

@@ -1,4 +1,4 @@
-//! Responses to stored messages: reactions, edits, withdrawals, replies and `!info`.
+//! Responses to stored messages: reactions, edits, withdrawals, replies, pins and `!info`.
 //!
 //! The store knows the message's conversation and author, so it is asked first. No line follows before it has answered.
 
@@ -6,7 +6,7 @@ use bytes::Bytes;
 use decury_model::payload::extra::Extra;
 use decury_model::records::journal_record::{LookedUp, Lookup, StoreTrouble};
 use decury_model::{Amendment, Change, ErrorCode, MessageRef, Original, RESPONSE_MAX, Response, StoreTask};
-use decury_model::{Chat, Sentence, sentence};
+use decury_model::{Chat, Notice, Sentence, sentence};
 
 use super::history_query::unreadable;
 use crate::session::context::{Core, Effect, Part, Refusal};
@@ -75,6 +75,12 @@ impl Responses {
         let extra = match response {
             Response::Info => return core.push(Effect::Info(re, original.id)),
             Response::Reply(text) | Response::GroupReply { text, .. } => Extra::Reply(original.id, text),
+            Response::Pin => {
+                if let Some(group) = original.chat.group().filter(|group| core.groups.get(*group).is_some()) {
+                    core.notice(re, Notice::Pinning { group });
+                }
+                Extra::Pin(Some(original.id))
+            }
             Response::Amend(change) => {
                 let file = original.file.filter(|_| change == Change::Unsend);
                 Extra::Amendment(Amendment { target: original.id, version: self.version, change, file })
@@ -114,6 +120,12 @@ fn refusal(core: &Core, original: &Original, response: &Response) -> Option<Refu
             ErrorCode::NotAllowed,
             sentence!("this message is from {from}; only its author can edit or delete it"),
         ),
+        Response::Pin if original.chat.group().is_none() => {
+            (ErrorCode::NotAllowed, sentence!("only a message in a group can be pinned"))
+        }
+        Response::Pin if from != core.config.name => {
+            (ErrorCode::NotAllowed, sentence!("this message is from {from}; only its author can pin it"))
+        }
         Response::Amend(Change::Edit(_)) if original.file.is_some() => (
             ErrorCode::NotAllowed,
             Sentence::advising(

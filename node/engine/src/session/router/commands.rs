@@ -5,8 +5,12 @@ use std::path::PathBuf;
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
+use decury_model::payload::extra::Extra;
 use decury_model::payload::group_codec;
-use decury_model::records::journal_record::{ExportFormat, ExportRequest, HistoryQuery, SearchQuery};
+use decury_model::records::journal_record::{
+    ExportFormat, ExportRequest, HISTORY_QUERY_MAX, HistoryQuery, SEARCH_MAX, SearchQuery,
+};
+use decury_model::timeline::ReadMark;
 use decury_model::{
     Alerts, Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, MessageRef, Notice, PeopleCommand,
     Response, SessionEvent, StoreTask,
@@ -19,9 +23,6 @@ use crate::session::context::{Effect, GroupState};
 use crate::session::files::Unanswered;
 use crate::session::people::Reply;
 use crate::session::queries::list_requests::UserSearch;
-
-/// The number of messages that a search returns.
-const SEARCH_MAX: usize = 50;
 
 impl Session {
     /// Executes a command. At least one event with the line's number answers it.
@@ -98,7 +99,7 @@ impl Session {
             Command::Invite { group } => self.act_on(re, group, GroupAction::Invite),
             Command::Accept { invitation } => self.accept(re, &invitation),
             Command::TalkTo { user } => self.groups.talk_to(core, re, user),
-            Command::Read { chat, id } => core.mark_read(re, chat, id),
+            Command::Read { chat, id } => core.mark_read(re, ReadMark { chat, mark: id, message: Some(id) }),
             Command::People(command) => self.route_people(re, command),
             Command::Report(event) => core.emit(*event),
             Command::Send { group, text } => self.send(re, group, text),
@@ -122,7 +123,10 @@ impl Session {
             | Command::CancelFile { .. }) => self.route_files(re, command),
             Command::LocateFile(number) => self.files.locate(core, number),
             Command::DeleteStrayFiles => self.files.delete_strays(core, re),
-            Command::Find { chat, words } => self.search(re, chat, words),
+            Command::Find { chat, words, is_all } => self.search(re, chat, words, is_all),
+            Command::Unpin { group } => {
+                self.act_on(re, group, GroupAction::Send(group_codec::encode_extra(&Extra::Pin(None))))
+            }
             Command::Erase(chat) => self.erase(re, chat),
             Command::Keep { group, is_on } => self.act_on(re, Some(group), GroupAction::Keep { is_on }),
             Command::Leave { group } => self.leave(re, group),
@@ -314,13 +318,14 @@ impl Session {
     /// Searches one conversation, or all, for messages with these words.
     ///
     /// Like a request for the history, this waits for what the user typed before.
-    fn search(&mut self, re: Option<u64>, chat: Option<Chat>, words: Vec<String>) {
+    fn search(&mut self, re: Option<u64>, chat: Option<Chat>, words: Vec<String>, is_all: bool) {
         let is_behind = self.core.groups.joined().any(|group| self.is_history_behind(Chat::Group(group)));
         if is_behind || self.erasures.owes_answer() || !self.history.has_room() {
-            return self.postpone(re, Command::Find { chat, words });
+            return self.postpone(re, Command::Find { chat, words, is_all });
         }
         let chat = chat.map(|chat| self.holder_of(chat));
-        let query = SearchQuery { chat, words, last: SEARCH_MAX, hidden: self.core.people.blocked() };
+        let last = if is_all { HISTORY_QUERY_MAX } else { SEARCH_MAX };
+        let query = SearchQuery { chat, words, last, hidden: self.core.people.blocked() };
         self.history.ask(&mut self.core, re, StoreTask::Search(query));
     }
 

@@ -136,10 +136,8 @@ impl Session {
                 }
             }
             StoreReply::Repeated(chat, id) => core.drop_repeated(chat, id),
-            StoreReply::Unread(_, _, None) => {}
-            StoreReply::Unread(chat, ids, Some(latest)) => {
-                self.notifications.handle_unread(core, chat, ids, &latest)
-            }
+            StoreReply::Alerts(chat, answer) => self.notifications.handle_answer(core, chat, *answer),
+            StoreReply::Pinned(change) => self.handle_pin(&change),
             StoreReply::Backlog(group, to, backlog) => {
                 self.keeper.handle_backlog(core, &mut self.outbox, (group, to), backlog)
             }

@@ -6,6 +6,7 @@ use decury_model::payload::note::Note;
 use decury_model::payload::stamp::Stamp;
 use decury_model::people::choice::Choice;
 use decury_model::records::journal_record::Lookup;
+use decury_model::records::pin::{Pin, PinChange, PinState};
 use decury_model::{
     Chat, Command, DisplayName, DoorRequest, ErrorCode, InvitationLine, JournalRecord, Management,
     MessageRef, Names, PeopleCommand, PeopleNotice, Response, Review, SessionEvent, is_alike,
@@ -185,7 +186,8 @@ impl Session {
     ) {
         // An edit of a private line must reach neither the current group nor an open one.
         let written = if self.is_aside { self.groups.written_aside } else { self.groups.written_to };
-        let written = written.filter(|_| message.is_none());
+        // A pin is always about the group that the user is in.
+        let written = written.filter(|_| message.is_none() && response != Response::Pin);
         if let Some(written) = written.filter(|written| chat.is_some_and(|open| open != *written)) {
             let text = Sentence::advising(
                 sentence!("your latest message went to {written}, so nothing was changed here"),
@@ -202,10 +204,12 @@ impl Session {
             (Response::GroupReply { .. } | Response::Info, _) | (Response::Reply(_), Some(_)) => {
                 ErrorCode::BadCommand
             }
-            (Response::Amend(_), _) if chat.is_some() || matches!(message, MessageRef::Id(_)) => {
+            (Response::Amend(_) | Response::Pin, _)
+                if chat.is_some() || matches!(message, MessageRef::Id(_)) =>
+            {
                 ErrorCode::NoSuchMessage
             }
-            (Response::Amend(_) | Response::Reply(_), _) => ErrorCode::NoCurrentGroup,
+            (Response::Amend(_) | Response::Pin | Response::Reply(_), _) => ErrorCode::NoCurrentGroup,
         };
         if chat.is_none() && !matches!(message, MessageRef::Id(_)) {
             return self.core.error(
@@ -242,6 +246,29 @@ impl Session {
                 core.emit(SessionEvent::Amended { chat, id, from, change, quote: quote.clone() });
             }
         }
+    }
+
+    /// Reports what the user sees of a pin's change, and lets sync bring its message to those who lack it.
+    pub(super) fn handle_pin(&mut self, change: &PinChange) {
+        let &PinChange { group, before, after, ref message, is_new_here } = change;
+        let core = &mut self.core;
+        if let Some(pin) = after {
+            self.sync.handle_pin(core, group, pin);
+        }
+        let is_shown = |pin: &Pin| !core.people.is_blocked(pin.from, None);
+        let [before, after] = [before, after].map(|pin| pin.filter(is_shown));
+        let id = after.and_then(Pin::message);
+        if id == before.and_then(Pin::message) {
+            return;
+        }
+        let is_deliberate = |pin: &Pin| matches!(pin.state, PinState::Standing(_) | PinState::Unpinned);
+        let from = after.filter(is_deliberate).map(|pin| pin.from);
+        let message = message.as_ref().filter(|message| Some(message.id) == id);
+        if is_new_here && let Some(message) = message {
+            self.notifications.handle_pinned(core, Chat::Group(group), message);
+        }
+        let quoted = message.map(|it| (it.id, it.quote(|mark| core.people.names().knows_mark(mark))));
+        core.emit(SessionEvent::Pinned { group, from, message: quoted });
     }
 
     /// Handles a note from the user with this key.

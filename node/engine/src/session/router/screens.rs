@@ -85,8 +85,8 @@ impl Session {
     }
 
     pub(crate) fn refresh_screens(&mut self) {
-        while let Some((chat, id)) = self.core.timeline.poll_read() {
-            self.core.mark_read(None, chat, id);
+        while let Some(read) = self.core.timeline.poll_read() {
+            self.core.mark_read(None, read);
         }
         self.core.note_visitors_page();
         if self.refresh_timeout().is_none_or(|wakeup| self.core.now < wakeup.at) {

@@ -18,6 +18,7 @@ use decury::machine::Wakeup;
 use decury_model::messages::rows::Receipt;
 use decury_model::payload::sync::{News, Query, Scope, SyncNote};
 use decury_model::records::journal_record::KNOWN_USERS_MAX;
+use decury_model::records::pin::{Pin, PinState};
 use decury_model::records::sync::Difference;
 use decury_model::{Accepted, Chat, JournalRecord, Origin};
 
@@ -97,6 +98,19 @@ impl StoreSync {
     pub(crate) fn handle_group_letters(&mut self, core: &Core, group: GroupName) {
         for (_, peer) in self.peers.iter_mut().filter(|((chat, _), _)| *chat == Chat::Group(group)) {
             schedule(&mut peer.news, core.now + PAUSE, News::since(0));
+        }
+    }
+
+    /// Starts the whole comparisons in which a changed pin passes the floors.
+    pub(crate) fn handle_pin(&mut self, core: &Core, group: GroupName, pin: Pin) {
+        if pin.state == PinState::Lacking {
+            self.pull_again(core.now, Chat::Group(group), 0);
+        }
+        for (_, peer) in self.peers.iter_mut().filter(|((chat, _), _)| *chat == Chat::Group(group)) {
+            let floor = core.rosters.get(group, peer.key).and_then(|entry| entry.floor);
+            if floor > Some(pin.sort_time) {
+                schedule(&mut peer.news, core.now + PAUSE, News::since(0));
+            }
         }
     }
 

@@ -9,6 +9,7 @@
 //! 3. `Parts` fetches hashes over ranges of 4,096 messages, the latest first. A range that differs is split into 16.
 //! 4. `List` fetches the ids and times in a range that is small enough.
 //! 5. `Messages` fetches the missing messages, along with the others under the same signature.
+//! 6. `Pinned` lists the last pin and its message, which no floor and no horizon keeps back. Then step 5 follows again.
 //!
 //! The source still has the messages that the user has deleted, so their ranges differ for ever. Those times get a `Parts` of
 //! their own, which keeps the ranges the same at each meeting. The store remembers the hash of one that has had nothing wanted.
@@ -49,6 +50,8 @@ const MESSAGE_BYTES: u32 = 128;
 /// The number of parts into which a differing one is cut, unless it has so few messages that they are listed.
 const CUT_INTO: u32 = 16;
 const LISTED_FROM: u32 = 64;
+/// A pin, its message, and that one's edit.
+const PINNED_MAX: u32 = 3;
 
 /// What a pull has done in one turn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -98,6 +101,7 @@ enum Step {
     List(Span),
     /// All steps for the part with this hash are over.
     Pass(PartDigest),
+    Pinned,
     Proofs,
     Withdrawals,
     Withdrawn(Span),
@@ -183,6 +187,7 @@ impl Pull {
         let (erased, span) = (Span { to: border, ..span }, Span { from: border, ..span });
         let steps = [
             is_whole_group.then_some(Step::Proofs),
+            is_whole_group.then_some(Step::Pinned),
             (!erased.is_empty()).then_some(Step::Parts(erased, PART_SIZE_MAX)),
             (!span.is_empty()).then_some(if news.is_live {
                 Step::List(span)
@@ -296,6 +301,7 @@ impl Pull {
             Some(Step::Roster) => Query::Roster,
             Some(Step::Parts(span, size)) => Query::Parts { span, size },
             Some(Step::List(span)) => Query::List { span, limit: self.bytes / LISTED_BYTES },
+            Some(Step::Pinned) => Query::List { span: Span::PINNED, limit: PINNED_MAX },
             Some(Step::Withdrawn(span)) => Query::Withdrawn { span, limit: self.bytes / LISTED_BYTES },
             Some(step @ Step::Withdrawals) => {
                 return self.compare(core, number, step, None, Theirs::Withdrawals { floor: self.floor });
@@ -406,6 +412,12 @@ impl Pull {
                 }
                 self.compare(core, number, Step::Parts(span, size), rest, theirs);
             }
+            (Query::List { span: Span::PINNED, .. }, Answer::List { listed, .. }) => {
+                if listed.len() > PINNED_MAX as usize {
+                    return Err(PullError::Misfit);
+                }
+                self.compare(core, number, Step::Pinned, None, Theirs::Pinned(listed.to_vec()));
+            }
             (Query::List { span, .. }, Answer::List { listed, has_more }) => {
                 let rest = rest(span, listed.iter().map(|listed| listed.sort_time), has_more)?;
                 let entry = self.chat.group().and_then(|group| core.rosters.get(group, self.key));
@@ -489,7 +501,7 @@ impl Pull {
                 self.steps.extend(wanted_rest.map(|rest| Step::Parts(rest, size)));
                 self.narrow_down(parts, size);
             }
-            Step::Read | Step::Roster | Step::Pass(_) | Step::Proofs | Step::Withdrawals => {}
+            Step::Read | Step::Roster | Step::Pass(_) | Step::Pinned | Step::Proofs | Step::Withdrawals => {}
         }
     }
 

@@ -3,6 +3,7 @@
 mod absences;
 mod account;
 mod albums;
+mod attention;
 mod closed_tracker;
 mod combined;
 mod crowd;
@@ -35,6 +36,7 @@ mod newcomers;
 mod obstacles;
 mod peers;
 mod people;
+mod pins;
 mod private;
 mod program;
 mod programs;

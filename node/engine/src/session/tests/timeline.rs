@@ -8,12 +8,12 @@ use decury_model::{Change, PeopleCommand, Response};
 use super::people::{ANN, BOB, CID, ask, camp, come_back, enter, stop};
 use super::*;
 
-fn end_of(chat: &str, reach: usize) -> Position {
+pub(super) fn end_of(chat: &str, reach: usize) -> Position {
     Position { chat: chat.to_owned().try_into().unwrap(), around: None, reach }
 }
 
 /// Returns what a new screen shows once it has settled.
-fn show(world: &mut SessionWorld, node: usize, requests: &[Request]) -> Scene {
+pub(super) fn show(world: &mut SessionWorld, node: usize, requests: &[Request]) -> Scene {
     let mut scene = Scene::default();
     for request in requests {
         world.nodes[node].session.handle_request(world.now, 0, request.clone());

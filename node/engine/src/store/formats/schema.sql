@@ -15,7 +15,7 @@ CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL) WITHOUT ROWID;
 -- joined its groups, and is 0 after it has left. `last` is the number of messages so far, and `bytes` the size of those
 -- that are stored. Members of the group may get the messages from `since` on. Earlier ones belong to another group of the
 -- same name. The user may not have seen the messages after `shown`. `secret` is the key of a secret group.
--- `facts` has a group's title, charter and members (`StoredFacts::encode`). `read` is the id of the last message that
+-- `facts` has a group's title, charter and members (`StoredFacts::encode`). `read` is the id of the last message or edit that
 -- the user has read. Messages with a `sort_time` below `horizon` are not wanted from other stores. Those up to
 -- `read_time`, and those in `read_ranges`, are read on another computer. `removed` says that the user did not leave, but was
 -- removed. A group's `name` is its handle, and `public_name` what its members call it, if that
@@ -55,7 +55,7 @@ CREATE TABLE talks (
 -- is stored in one place, with the oldest message first. In groups, `text` begins with the message's kind. `clock` looks
 -- like 'ann:3 bob:0', and is empty for private messages. `proven` is 0 if another member could have changed or invented
 -- the message. `proof` is the author's signature, and `written` the time of writing in a group. `amends` is not null for a message
--- that is no line of the conversation: it has the id of the message that it changes, or is empty if it changes none.
+-- that is no line of the conversation: it has the id of the message that it changes, or 'pin', or is empty.
 -- `amended` is 1 if others may change this one. `placement` has 1 for the first message of a view, plus 2 if it is not uniform,
 -- plus 4 if sync has brought it. `sort_time` and then the id give the order of reading. `correspondent` is the key with which a
 -- private message was exchanged, if that is known.

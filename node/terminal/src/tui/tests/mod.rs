@@ -14,7 +14,6 @@ use decury::order::Order;
 use decury_model::messages::markup;
 use decury_model::messages::rows::{self, Key, Unread};
 use decury_model::records::journal_record::{FoundMessage, HistoryEntry};
-use decury_model::session::sample;
 use decury_model::timeline::{
     Content, Conversation, Delivery, Group, Item, Membership, Message, Person, Standing, Window,
 };
@@ -80,7 +79,7 @@ fn found(re: Option<u64>, chat: Chat, count: u64) -> SessionEvent {
     let message =
         HistoryEntry { id, from: user("bob"), at: NOW, caught_up: false, clock, proven: true, text };
     let excerpt = decury_model::timeline::excerpt(&message.text, &[]);
-    SessionEvent::Found { re, messages: vec![FoundMessage { chat, message, excerpt }] }
+    SessionEvent::Found { re, has_more: false, messages: vec![FoundMessage { chat, message, excerpt }] }
 }
 
 fn standing(number: u64, chat: Option<Chat>, text: &str) -> Standing {
@@ -104,7 +103,6 @@ impl Stage {
             program: Program::Decury,
             interactive: true,
             colours: true,
-            alerts: Default::default(),
             dims: true,
             has_trackers: false,
             seeks_peers: true,
@@ -192,6 +190,7 @@ impl Stage {
                 unread: Unread::default(),
                 latest: None,
                 latest_at: None,
+                pinned: None,
                 alerts: Default::default(),
                 group: None,
             });

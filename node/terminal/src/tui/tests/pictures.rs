@@ -66,7 +66,9 @@ fn camp() -> Stage {
     stage.camp().absent = stage.camp().members.split_off(3);
     stage.camp().held.push((user("bob"), "1 message from bob is waiting for Cléo's message 7".to_owned()));
     stage.conversation(group("ops")).unread.count = 3;
-    stage.conversation(Chat::User(user("bob"))).unread.count = 1;
+    let private = &mut stage.conversation(Chat::User(user("bob"))).unread;
+    private.count = 1;
+    private.mentions = 1;
     stage.scene.nearby.push(NearbyGroup { chat: group("bar"), members: 4, title: None });
     stage.hears(SessionEvent::Named { user: user("cleo"), name: "Cléo".parse().ok() });
     stage

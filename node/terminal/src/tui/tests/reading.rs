@@ -1,8 +1,11 @@
 //! Scrolling, notices, and what counts as read.
 
+use decury_model::messages::rows::Quote;
+use decury_model::{PeopleCommand, Response};
 use proptest::prelude::*;
 
 use super::*;
+use crate::tui::overlay::Overlay;
 
 /// Returns the numbers of the old messages on the screen.
 fn numbers(stage: &Stage) -> Vec<usize> {
@@ -122,7 +125,7 @@ fn only_a_user_who_sees_the_messages_reads() {
 fn a_mention_rings_and_stands_out() {
     let mut stage = Stage::after(0);
     stage.conversation(group("ops")).unread = Unread { count: 3, mentions: 1, later: 0, first: None };
-    stage.hears(sample::delivery(sample::message("bob", "ann: look"), Order::Causal));
+    stage.hears(SessionEvent::Bell);
     stage.shows("#ops         @3");
     assert_eq!(stage.outputs, [Output::Bell]);
 }
@@ -155,11 +158,64 @@ fn a_search_leads_to_the_message_among_its_neighbours() {
     for _ in ["4", "42"] {
         stage.hears(found(stage.asked(|it| matches!(it, Command::Find { .. })), group("camp"), 42));
     }
-    assert_eq!(*stage.last_command(), Command::Find { chat: None, words: vec!["42".to_owned()] });
+    assert_eq!(
+        *stage.last_command(),
+        Command::Find { chat: None, is_all: false, words: vec!["42".to_owned()] }
+    );
     stage.types("\r");
     stage.shows("▸bob   old 42");
     stage.key(KeyCode::Down);
     assert!([41, 42, 43].iter().all(|number| numbers(&stage).contains(number)));
+}
+
+#[test]
+fn a_cut_search_ends_with_the_way_to_the_rest() {
+    let mut stage = Stage::after(1);
+    stage.types("!find \"north gate\"\r");
+    let mut answer = found(stage.asked(|it| matches!(it, Command::Find { .. })), group("camp"), 1);
+    let SessionEvent::Found { has_more, .. } = &mut answer else { unreachable!() };
+    *has_more = true;
+    stage.hears(answer);
+    stage.shows("Show more");
+    stage.key(KeyCode::Down);
+    stage.types("\r");
+    let words = vec!["north gate".to_owned()];
+    assert_eq!(*stage.last_command(), Command::Find { chat: None, words, is_all: true });
+}
+
+#[test]
+fn a_pin_asks_first_and_its_bar_stands_under_the_header() {
+    let mut stage = Stage::after(1);
+    let id = stage.says("ann", "the plan");
+    let open_menu = |stage: &mut Stage| {
+        stage.app.state.viewport.chosen = Some(id);
+        stage.app.choose(id);
+        stage.settle();
+    };
+    let press = |stage: &mut Stage, label: &str| {
+        let Some(Overlay::Menu(menu)) = &stage.app.overlay else { panic!("no menu") };
+        let action = menu.items.iter().find(|(its, _)| its == label).unwrap().1.clone();
+        stage.app.act(action);
+        stage.settle();
+    };
+    open_menu(&mut stage);
+    stage.shows("No reaction from bob");
+    press(&mut stage, "Pin");
+    stage.shows("Everyone who joins later");
+    press(&mut stage, "Yes");
+    assert!(matches!(
+        stage.last_command(),
+        Command::People(PeopleCommand::Respond { response: Response::Pin, .. })
+    ));
+
+    let said = Some((user("ann"), "the plan".to_owned()));
+    stage.conversation(group("camp")).pinned = Some(Quote { said, ..Quote::missing(id) });
+    stage.settle();
+    assert!(stage.screen().lines().nth(1).unwrap().contains("ann pinned: the plan"));
+    open_menu(&mut stage);
+    press(&mut stage, "Unpin");
+    press(&mut stage, "Yes");
+    assert_eq!(*stage.last_command(), Command::Unpin { group: "camp".parse().ok() });
 }
 
 #[derive(Clone, Debug)]

@@ -1,6 +1,7 @@
 //! Sync and carried messages between the release and today.
 
-use super::{BOTH_WAYS, gets_private, gets_receipt, quit, whisper};
+use super::household::{Household, accept_line};
+use super::{BOTH_WAYS, Current, Released, gets_private, gets_receipt, quit, whisper};
 use crate::harness::{RunningNode, TestWorld};
 use crate::people::ask;
 
@@ -75,4 +76,31 @@ fn a_member_carries_a_message_and_its_receipt_for_the_other_build() {
         quit(bob);
         gets_receipt(&sender.start(&world, "ann", &via_cid), &id, "delivered");
     }
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn a_member_of_the_release_sees_no_pin_until_he_upgrades() {
+    let household = Household::new(Current);
+    let [mut ann, mut bob, cid] = household.camp([Current, Released, Current]);
+    let plan = ask(&mut ann, "the plan")["id"].clone();
+    ann.types("!pin last");
+    assert_eq!(cid.event("the pin", |event| event["event"] == "pinned")["id"], plan);
+    ann.counts(1..=101);
+    bob.hears("camp", "ann", "ann 101");
+    assert_eq!(texts(&mut bob, "#camp")[3..5], ["the plan", "ann 1"]);
+    let mut dee = household.start(Released, "dee", "dee");
+    ask(&mut dee, &accept_line(&mut ann));
+    dee.hears("camp", "ann", "ann 101");
+    assert!(!texts(&mut dee, "#camp").contains(&"the plan".to_owned()));
+
+    // Bob has the pin in his store, and passes it on to Dee.
+    for node in [ann, bob, cid, dee] {
+        quit(node);
+    }
+    let mut bob = household.start(Current, "bob", "bob");
+    bob.event("his group", |event| event["event"] == "joined");
+    assert_eq!(ask(&mut bob, "!pin")["messages"][0]["id"], plan);
+    let dee = household.start(Current, "dee", "dee");
+    assert_eq!(dee.event("the pin", |event| event["event"] == "pinned")["id"], plan);
 }
