@@ -272,6 +272,8 @@ impl PrivateMessages {
                 }
             }
         }
+        // The message for which the queue was waiting may have been settled meanwhile.
+        self.queues.set_stage(to, QueueStage::InFlight);
     }
 
     /// Sends, posts, holds or refuses the messages to a user who has been located.
