@@ -9,7 +9,7 @@ mod pull;
 mod source;
 mod tally;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use decury::base::id::{GroupName, Incarnation, UserName};
@@ -36,6 +36,8 @@ const TURN: Duration = Duration::from_secs(30);
 
 /// The number of pulls at one time. All but one of them were stalled when the last began.
 const PULLS_MAX: usize = 3;
+/// The number of conversations at computers out of reach that are remembered.
+const PARTED_MAX: usize = 1_024;
 /// The time in which the user's latest messages gather for another computer.
 const GATHER_FOR: Duration = Duration::from_millis(20);
 
@@ -45,6 +47,8 @@ pub(crate) struct StoreSync {
     peers: BTreeMap<PeerId, Peer>,
     /// The private conversations that only another computer of the user has so far.
     announced: BTreeSet<UserName>,
+    /// The conversations at the user's other computers that were in reach, and are no longer.
+    parted: VecDeque<PeerId>,
     /// A source answers one query at a time.
     pulls: BTreeMap<Incarnation, Pull>,
     /// The queries of nodes that cannot be answered yet, because another node of their user is still in reach.
@@ -65,11 +69,20 @@ impl StoreSync {
                 Some(known) if known.member == peer.member => peer = Peer { node: peer.node, ..known },
                 known => peer.tally = known.map(|known| known.tally).unwrap_or_default(),
             }
+            // That computer may not have noticed the parting, and then has no reason of its own to compare again.
+            if let Some(place) = self.parted.iter().position(|parted| *parted == id) {
+                self.parted.remove(place);
+                schedule(&mut peer.news, core.now + PAUSE, News::since(0));
+            }
             self.peers.insert(id, peer);
         }
         for (id, mut peer) in former {
             peer.tally.end(core, id.0, peer.node.name);
             self.pulls.retain(|_, pull| pull.peer() != id);
+            if peer.key == core.me {
+                self.parted.truncate(PARTED_MAX - 1);
+                self.parted.push_front(id);
+            }
         }
         self.source.forget_absent(core);
         for (node, (user, query)) in std::mem::take(&mut self.postponed) {
