@@ -9,7 +9,7 @@ use decury::order::Order;
 use decury_model::groups::roster::RosterEntry;
 use decury_model::messages::erasure::Erasure;
 use decury_model::messages::rows::{GroupChange, Quote, SystemLine};
-use decury_model::people::person::KnownUser;
+use decury_model::people::person::{KnownUser, Replacement};
 use decury_model::people::retirement::{Recantation, Retirement};
 use decury_model::records::files::FileRecord;
 use decury_model::records::journal_record::{ErasedOn, KNOWN_PEERS_MAX, PeerAddress, UnsentLine};
@@ -293,6 +293,7 @@ impl<'a> Batch<'a> {
             JournalRecord::Namesake(key) => {
                 self.execute("INSERT OR IGNORE INTO namesakes VALUES (?)", params![key.0])
             }
+            &JournalRecord::Replaced(key, said) => self.replaced(key, said),
             JournalRecord::DiscardedKeyGone => self.set_fact("discarded", None::<&[u8]>),
             JournalRecord::OwnComputerMet => self.execute(NOTE_OTHER_COMPUTER, []),
             JournalRecord::TokenKnown(tracker, token) => {
@@ -480,6 +481,15 @@ impl<'a> Batch<'a> {
         let sql = "INSERT INTO retirements (keys, retirement) VALUES (?, ?) \
             ON CONFLICT (keys) DO UPDATE SET retirement = excluded.retirement";
         self.execute(sql, params![[retirement.old.0, retirement.new.0].concat(), encoded_column(retirement)?])
+    }
+
+    fn replaced(&self, old: UserKey, said: Option<Replacement>) -> Result<(), Error> {
+        let Some(said) = said else { return self.execute("DELETE FROM replacements WHERE old = ?", [old.0]) };
+        let new = if let Replacement::By(new) = said { Some(new.0) } else { None };
+        self.execute(
+            "INSERT OR REPLACE INTO replacements VALUES (?, ?, ?)",
+            params![old.0, new, said == Replacement::Refuted],
+        )
     }
 
     fn recanted(&self, &Recantation { name, old, new, since, at }: &Recantation) -> Result<(), Error> {

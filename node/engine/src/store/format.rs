@@ -121,7 +121,8 @@ mod tests {
             ALTER TABLE talks DROP COLUMN horizon; ALTER TABLE messages DROP COLUMN sort_time;
             DROP TABLE decisions; ALTER TABLE users DROP COLUMN is_distinct; ALTER TABLE people DROP COLUMN host;
             ALTER TABLE people DROP COLUMN is_unattended; ALTER TABLE people DROP COLUMN typed_at;
-            DROP TABLE recantations; DROP TABLE namesakes; ALTER TABLE users DROP COLUMN verified_under;
+            DROP TABLE replacements; DROP TABLE recantations; DROP TABLE namesakes;
+            ALTER TABLE users DROP COLUMN verified_under;
             DROP TABLE erased; DROP TABLE sweeps; DROP TABLE passed; ALTER TABLE talks DROP COLUMN dated;
             ALTER TABLE talks DROP COLUMN dated_at; ALTER TABLE talks DROP COLUMN dated_heard;
             ALTER TABLE talks DROP COLUMN erased; ALTER TABLE talks DROP COLUMN erased_at;

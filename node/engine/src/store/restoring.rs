@@ -14,6 +14,7 @@ use decury_model::groups::roster::{Roster, RosterEntry};
 use decury_model::messages::times::Times;
 use decury_model::people::choice::DatedChoice;
 use decury_model::people::person::KnownUser;
+use decury_model::people::person::Replacement;
 use decury_model::people::retirement::{Recantation, Retirement};
 use decury_model::people::visit::HostTag;
 use decury_model::records::journal_record::{
@@ -109,6 +110,7 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
         )?,
         pending: list(db, "SELECT value FROM facts WHERE name LIKE 'invited %'", pending_invitation)?,
         known_users: known_users(db)?,
+        replacements: replacements(db)?,
         namesakes: list(db, "SELECT key FROM namesakes", |row| row.get(0).map(UserKey))?,
         discarded: db
             .query_row(FACT, ["discarded"], |row| Ok(UserSecret::from_bytes(&row.get(0)?)))
@@ -302,6 +304,17 @@ fn retirements(db: &Connection) -> Result<Vec<Retirement>, Error> {
             })
         })?;
     Ok([stated, decided].concat())
+}
+
+fn replacements(db: &Connection) -> Result<BTreeMap<UserKey, Replacement>, Error> {
+    list(db, "SELECT old, new, is_refuted FROM replacements", |row| {
+        let said = match (row.get(1)?, row.get(2)?) {
+            (_, true) => Replacement::Refuted,
+            (Some(new), false) => Replacement::By(UserKey(new)),
+            (None, false) => Replacement::ByUnknown,
+        };
+        Ok((UserKey(row.get(0)?), said))
+    })
 }
 
 fn recantations(db: &Connection) -> Result<Vec<Recantation>, Error> {

@@ -49,6 +49,7 @@ fn nothing_restored(user: UserSecret) -> Restored {
         recantations: Vec::new(),
         trackers: Vec::new(),
         known_users: Vec::new(),
+        replacements: Default::default(),
         namesakes: Vec::new(),
         discarded: None,
         groups: Vec::new(),

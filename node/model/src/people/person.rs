@@ -42,6 +42,16 @@ impl From<Retirement> for PersonFact {
     }
 }
 
+/// What an admin's removal says about a key that the user still relies on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Replacement {
+    By(UserKey),
+    /// The new key was no member yet, or the removal is from release 0.5.0.
+    ByUnknown,
+    /// The user has compared codes with the old key since.
+    Refuted,
+}
+
 /// A key that this node knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KnownUser {

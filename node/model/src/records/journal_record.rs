@@ -36,7 +36,7 @@ use crate::messages::times::Times;
 use crate::payload::parcel::{Parcel, ParcelId};
 use crate::payload::sync::{Listed, PartDigest};
 use crate::people::choice::DatedChoice;
-use crate::people::person::{KnownUser, Person, PersonFact};
+use crate::people::person::{KnownUser, Person, PersonFact, Replacement};
 use crate::people::retirement::{Recantation, Retirement};
 use crate::people::screen_names::ScreenNames;
 use crate::records::private::{MailRecall, UnconfirmedMessage};
@@ -141,6 +141,8 @@ pub enum JournalRecord {
     UserKeyKnown(KnownUser),
     /// A key is [just a namesake's](PersonFact::Namesake).
     Namesake(UserKey),
+    /// An admin has shut a key out for a new one, or that no longer holds.
+    Replaced(UserKey, Option<Replacement>),
     /// The key that pairing has discarded has left its groups, and is forgotten.
     DiscardedKeyGone,
     /// Another computer of the user has been in reach for the first time.
@@ -490,6 +492,8 @@ pub struct Restored {
     pub known_users: Vec<KnownUser>,
     /// Those of their keys that are [just namesakes'](PersonFact::Namesake).
     pub namesakes: Vec<UserKey>,
+    /// Those that admins have shut out for new ones.
+    pub replacements: BTreeMap<UserKey, Replacement>,
     /// The key that this computer had before it was paired, until that has left its groups.
     pub discarded: Option<UserSecret>,
     /// The groups that this node had not left, in the order of joining.

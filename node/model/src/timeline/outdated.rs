@@ -61,6 +61,7 @@ impl Outdated {
             | Record::Person(_)
             | Record::UserKeyKnown(_)
             | Record::Namesake(_)
+            | Record::Replaced(..)
             | Record::Retired(_)
             | Record::Recanted(_)
             | Record::NewKey(_)

@@ -186,7 +186,8 @@ impl Core {
                 endpoint.set_public_name(group, stored.identity.name);
             }
         }
-        let people = People::new(config.name, restored.user.key(), restored.person_facts());
+        let people = People::new(config.name, restored.user.key(), restored.person_facts())
+            .with_replacements(restored.replacements.clone());
         for message in &mut restored.outbox {
             message.to = people.current_name(message.to);
         }

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use decury::base::id::UserName;
 use decury::identity::UserKey;
+use decury_model::people::person::Replacement;
 use decury_model::people::person::{KnownUser, PersonFact};
 use decury_model::people::retirement::Retirement;
 use decury_model::{ErrorCode, KeyNotice, Login, Notice, Replaced, Sentence, english, sentence};
 
 use super::People;
-use super::strangers::Replacement;
 
 type Refusal = (ErrorCode, Sentence);
 
@@ -122,7 +122,9 @@ impl People {
         }
         let replaces = replaces.map(|person| self.part_before(person, key, latest));
         self.set_flags(user, key, |known| known.is_verified = true);
-        self.replaced.entry(key).and_modify(|said| *said = Replacement::Refuted);
+        if self.replaced.contains_key(&key) {
+            self.set_replacement(key, Some(Replacement::Refuted));
+        }
         self.accept(replaces.unwrap_or(user), key, latest);
         self.questions.sighted.insert(user, (key, false));
         Ok(Notice::Verified { user: self.name_of(user, key), former: replaces.and(Some(user)) })

@@ -28,7 +28,7 @@ use decury::base::id::UserName;
 use decury::base::recent::Recent;
 use decury::endpoint::Handles;
 use decury::identity::UserKey;
-use decury_model::people::person::{KnownUser, PersonFact};
+use decury_model::people::person::{KnownUser, PersonFact, Replacement};
 use decury_model::people::retirement::{Recantation, Retirement};
 use decury_model::records::journal_record::KNOWN_USERS_MAX;
 use decury_model::{JournalRecord, Login, PeopleNotice, SessionEvent};
@@ -59,8 +59,8 @@ pub(crate) struct People {
     keys: Retirements,
     /// The genuine statements for which there was no room, by their new keys. The user may yet accept one.
     surplus: Recent<UserKey, Retirement>,
-    /// What admins say about known keys. The charters have it, so it is not stored here.
-    replaced: BTreeMap<UserKey, strangers::Replacement>,
+    /// What admins say about known keys. It outlasts the charter that has said it.
+    replaced: BTreeMap<UserKey, Replacement>,
     /// Strangers of one name who have come into reach together. One of them has the plain handle while any is there.
     lent: BTreeMap<Login, BTreeSet<UserKey>>,
     profiles: Profiles,

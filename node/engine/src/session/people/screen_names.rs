@@ -7,11 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::UserName;
 use decury::identity::UserKey;
+use decury_model::people::person::Replacement;
 use decury_model::people::screen_names::{is_hashed_login, is_word};
 use decury_model::{Argument, DisplayName, ScreenNames, Sentence, english, looks, sentence};
 
 use super::People;
-use super::strangers::Replacement;
 
 /// Of two people with one login name who look alike, the senior one keeps the plain name.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -7,21 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::UserName;
 use decury::identity::UserKey;
-use decury_model::people::person::PersonFact;
+use decury_model::people::person::{PersonFact, Replacement};
 use decury_model::records::journal_record::KNOWN_USERS_MAX;
-use decury_model::{Login, Notice};
+use decury_model::{JournalRecord, Login, Notice};
 
-use super::People;
-
-/// What an admin's removal says about a key that the user still relies on.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Replacement {
-    By(UserKey),
-    /// The new key was no member yet, or the removal is from release 0.5.0.
-    ByUnknown,
-    /// The user has compared codes with the old key since.
-    Refuted,
-}
+use super::{Output, People};
 
 impl People {
     /// Gives the keys in reach their handles for this run, also two strangers of one name.
@@ -165,7 +155,7 @@ impl People {
         if !self.is_known(name, old) || self.is_retired(old) || self.replaced.contains_key(&old) {
             return;
         }
-        self.replaced.insert(old, new.map_or(Replacement::ByUnknown, Replacement::By));
+        self.set_replacement(old, Some(new.map_or(Replacement::ByUnknown, Replacement::By)));
         if let Some(new) = new {
             self.meet(name, new);
         }
@@ -178,10 +168,24 @@ impl People {
 
     /// Notes that such a key is back in all its groups, beside the one that was to replace it.
     pub(crate) fn forget_replacement(&mut self, key: UserKey) {
-        if let Some(Replacement::By(other)) = self.replaced.remove(&key) {
+        if let Some(Replacement::By(other)) = self.set_replacement(key, None) {
             self.learn(PersonFact::Namesake(key));
             self.learn(PersonFact::Namesake(other));
         }
+    }
+
+    /// Changes what is said about a key, and returns what was said before.
+    pub(super) fn set_replacement(&mut self, key: UserKey, said: Option<Replacement>) -> Option<Replacement> {
+        self.outputs.push_back(Output::Record(JournalRecord::Replaced(key, said)));
+        match said {
+            Some(said) => self.replaced.insert(key, said),
+            None => self.replaced.remove(&key),
+        }
+    }
+
+    /// Adds what a former run has heard from admins.
+    pub(crate) fn with_replacements(self, replaced: BTreeMap<UserKey, Replacement>) -> People {
+        People { replaced, ..self }
     }
 
     fn replacement(&self, person: UserName) -> Option<Replacement> {

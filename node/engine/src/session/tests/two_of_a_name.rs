@@ -262,6 +262,19 @@ fn a_letter_waits_for_the_answer_once_the_group_has_replaced_its_receivers_key()
 }
 
 #[test]
+fn a_letter_also_waits_after_a_restart_without_the_group_that_has_replaced_the_key() {
+    let mut world = camp();
+    stop(&mut world, BOB);
+    start_afresh(&mut world, ANN);
+    run(&mut world, CID, "!e camp");
+    stop(&mut world, CID);
+    let laptop = come_back(&mut world, BOB, None);
+    let gran = come_back(&mut world, CID, None);
+    run(&mut world, gran, "!p bob a letter");
+    assert_eq!(typed(&mut world, laptop, "@cid").len(), 0);
+}
+
+#[test]
 fn a_member_with_a_new_key_waits_for_a_founder_with_a_new_key() {
     for [first, then] in [[ANN, BOB], [BOB, ANN]] {
         let mut world = camp();

@@ -127,6 +127,9 @@ CREATE TABLE users (
 -- The keys that have come beside the others of their name (`PersonFact::Namesake`).
 CREATE TABLE namesakes (key BLOB PRIMARY KEY) WITHOUT ROWID;
 
+-- The keys that admins have shut out for new ones (`Replacement`).
+CREATE TABLE replacements (old BLOB PRIMARY KEY, new BLOB, is_refuted INTEGER NOT NULL) WITHOUT ROWID;
+
 -- The last private message from each run of another user's node.
 CREATE TABLE heard (
     name TEXT NOT NULL,

@@ -12,3 +12,5 @@ UPDATE talks SET read = (
     WHERE messages.number >= talks.number << 40 AND messages.number < (talks.number + 1) << 40 AND amends IS NULL
     ORDER BY messages.number DESC
 );
+
+CREATE TABLE replacements (old BLOB PRIMARY KEY, new BLOB, is_refuted INTEGER NOT NULL) WITHOUT ROWID;
