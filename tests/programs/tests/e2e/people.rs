@@ -227,7 +227,7 @@ fn a_removed_user_stays_out_and_an_absent_member_follows_with_the_history() {
     gets(&bob, "message", &after);
     quit(bob);
     eve.event("its end", |event| event["event"] == "left");
-    assert_eq!(ask(&mut eve, &format!("!j {old}"))["members"], json!(["eve"]));
+    assert_eq!(ask(&mut eve, &format!("!j {old}"))["code"], "not_invited");
     let cid = world.node("cid", &["--no-tracker"]);
     assert!([before, after].iter().all(|id| gets(&cid, "message", id)["proven"].is_null()));
     assert!(history(&mut eve, "camp").iter().all(|message| message["text"] != "after"));

@@ -54,7 +54,7 @@ fn a_missing_name_without_a_terminal_is_an_error() {
 #[test]
 fn help_and_version_are_on_stdout() {
     let version = concat!("node ", env!("CARGO_PKG_VERSION"), "\ncommit ");
-    let formats = "\ndatagrams 3\ntracker protocol 4\ninvitation 3\nidentity file 1\nnode.db 25\n";
+    let formats = "\ndatagrams 3\ntracker protocol 4\ninvitation 3\nidentity file 1\nnode.db 26\n";
     for (argument, words) in [("--help", "--suspect-after"), ("--version", version), ("--version", formats)] {
         let output = program(&[argument]).output().unwrap();
         assert_eq!(output.status.code(), Some(0));

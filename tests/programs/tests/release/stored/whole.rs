@@ -64,7 +64,14 @@ pub(super) fn scene(node: &RunningNode, chat: &str) -> Value {
 
 fn is_same_item(new: &Value, old: &Value) -> bool {
     if old["content"]["kind"] != "system" {
-        return covers(new, old);
+        // A reply to the reader has a mark, which is worked out and not stored. The releases have marked only names.
+        let mut unmarked = new.clone();
+        if new["content"]["value"]["quote"].is_object()
+            && let Some(flags) = unmarked["content"]["value"]["flags"].as_array_mut()
+        {
+            flags.retain(|flag| flag != "mention");
+        }
+        return covers(new, old) || covers(&unmarked, old);
     }
     // The words of a system line may improve.
     new["content"]["kind"] == "system" && new["at"] == old["at"]
