@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { PHONE, attachOriginal, suitsFingers } from './phone.js';
 import { bytes, inserted, landscape, pngChunk, riffChunk, segment, uint32 } from './samples.js';
-import { button, isAccessible, lobby, says, world, write } from './steps.js';
+import { button, command, isAccessible, lobby, says, world, write } from './steps.js';
 
 const rowOf = (page, text) => page.locator('#log .msg:not(.sending)', { hasText: text });
 const entryOf = (page, chat) => page.locator(`[data-chat="${chat}"]`);
@@ -77,7 +77,7 @@ test('on a phone, a muted group has a sign and counts in no sum, and nothing cov
   const phone = await world.page(ann, PHONE);
   await entryOf(phone, '@bob').click();
   await phone.locator('#elsewhere', { hasText: '120' }).waitFor();
-  await write(phone, '!quit');
+  await command(phone, '!w nowhere');
   const boxes = await Promise.all(['#elsewhere .count', '#back .glyph', '#face', '#notices div', '#log'].map((part) => phone.locator(part).boundingBox()));
   const overlaps = (a, b) => a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;
   boxes.forEach((box, index) => assert.ok(!boxes.slice(index + 1).some((other) => overlaps(box, other)), `box ${index}`));
