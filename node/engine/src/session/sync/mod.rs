@@ -173,7 +173,8 @@ impl StoreSync {
             self.look(core);
         }
         for (_, peer) in self.peers.iter_mut().filter(|(id, peer)| id.0 == chat && peer.key == core.me) {
-            schedule(&mut peer.news, core.now + GATHER_FOR, news);
+            let due = if news.is_live { &mut peer.live_news } else { &mut peer.news };
+            schedule(due, core.now + GATHER_FOR, news);
         }
     }
 
@@ -438,10 +439,13 @@ impl StoreSync {
 
     fn send_news(&mut self, core: &mut Core) {
         for (&(chat, _), peer) in &mut self.peers {
-            if let Some(Due { at: None, news }) = peer.news
-                && let Some(scope) = scope_of(core, chat, peer.key)
-            {
-                peer.news = None;
+            let is_due = |due: &mut Due| due.at.is_none();
+            if ![peer.live_news, peer.news].iter_mut().flatten().any(is_due) {
+                continue;
+            }
+            let Some(scope) = scope_of(core, chat, peer.key) else { continue };
+            let due = [peer.live_news.take_if(is_due), peer.news.take_if(is_due)];
+            for Due { news, .. } in due.into_iter().flatten() {
                 if core.send_private(&peer.node, SyncNote::Changed(scope, news).encode()).is_err() {
                     let at = peer.back_off(core.now);
                     schedule(&mut peer.news, at, news);
@@ -453,7 +457,7 @@ impl StoreSync {
 
 impl Part for StoreSync {
     fn timeout(&self, core: &Core) -> Option<Wakeup> {
-        let due = self.peers.values().flat_map(|peer| [&peer.pull, &peer.news]).flatten();
+        let due = self.peers.values().flat_map(|peer| [&peer.pull, &peer.news, &peer.live_news]).flatten();
         let quiet = self.unsure.values().map(|(at, _)| *at);
         let at = due
             .filter_map(|due| due.at)
@@ -471,7 +475,12 @@ impl Part for StoreSync {
                 self.pull_again(core.now, chat, from);
             }
         }
-        for due in self.peers.values_mut().flat_map(|peer| [&mut peer.pull, &mut peer.news]).flatten() {
+        for due in self
+            .peers
+            .values_mut()
+            .flat_map(|peer| [&mut peer.pull, &mut peer.news, &mut peer.live_news])
+            .flatten()
+        {
             due.at.take_if(|at| *at <= core.now);
         }
         for pull in self.pulls.values_mut() {

@@ -31,6 +31,8 @@ pub(super) struct Peer {
     pub(super) fresh: Option<News>,
     /// The news that this node has more to give.
     pub(super) news: Option<Due>,
+    /// The news of what has just been written here. Joined with other news, it would make that a part of the past.
+    pub(super) live_news: Option<Due>,
     pub(super) pause: Duration,
     /// When its last pull began.
     pub(super) pulled_at: Option<Instant>,
@@ -61,6 +63,7 @@ impl Peer {
             pull,
             fresh: None,
             news: None,
+            live_news: None,
             pause: PAUSE,
             pulled_at: None,
             tally: Tally::default(),
