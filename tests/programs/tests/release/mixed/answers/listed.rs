@@ -21,7 +21,41 @@ pub(super) struct Case<'a> {
     pub(super) today: &'a Outcome,
 }
 
-const LISTED: &[Listed] = &[Listed { upgrade_step: "`send` founds no group.", applies: is_refused_founding }];
+const LISTED: &[Listed] = &[
+    Listed { upgrade_step: "`send` founds no group.", applies: is_refused_founding },
+    Listed { upgrade_step: "`!pin` is a command.", applies: is_pin },
+    Listed { upgrade_step: "and `--all` as an option.", applies: is_search_for_all },
+    Listed { upgrade_step: "no longer rings in the middle of a sentence.", applies: is_bare_name },
+];
+
+/// Returns the words of a line, from the name of its command on.
+fn command<'a>(case: &Case<'a>) -> Vec<&'a str> {
+    let Step::Line(line) = case.step else { return Vec::new() };
+    line.strip_prefix(['!', '/']).unwrap_or_default().split(' ').collect()
+}
+
+fn is_pin(case: &Case<'_>) -> bool {
+    command(case).first() == Some(&"pin") && case.released.iter().all(|event| event["code"] == "bad_command")
+}
+
+fn is_search_for_all(case: &Case<'_>) -> bool {
+    matches!(&command(case)[..], ["find", words @ ..] if words.contains(&"--all"))
+}
+
+/// Whether a text has Bob's name only in small letters and after other words, and is the same but for the call.
+fn is_bare_name(case: &Case<'_>) -> bool {
+    let Step::Notifying(text) = case.step else { return false };
+    let is_call = |word: &str| word == "@bob" || word.starts_with("Miller");
+    if text.starts_with("bob,") || text.starts_with("bob@") || text.split(' ').any(is_call) {
+        return false;
+    }
+    let mut silent = case.released.clone();
+    silent.retain(|event| event["event"] != "notification");
+    for event in silent.iter_mut().filter(|event| event["mention"] == true) {
+        event["mention"] = json!(false);
+    }
+    silent == *case.today
+}
 
 /// Whether the release has founded a group for `send`, and today's build has refused and done nothing.
 fn is_refused_founding(case: &Case<'_>) -> bool {
