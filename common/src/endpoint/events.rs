@@ -92,7 +92,9 @@ impl Endpoint {
             group.date(&item, |node| if node == self.me { Some(own) } else { self.mesh.card(node) });
         }
         match item {
-            Delivery::Batch(_) => self.names.quietly().translate_item(&mut item),
+            Delivery::Batch(_) | Delivery::Event(Event::Message(_)) => {
+                self.names.quietly().translate_item(&mut item)
+            }
             _ => self.names.translate_item(&mut item),
         }
         if group.is_over() {

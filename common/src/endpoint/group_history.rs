@@ -97,7 +97,7 @@ impl Endpoint {
     /// Keeps a few bytes beside a delivered message. Members that get it as history get them too.
     #[doc(hidden)]
     pub fn set_label(&mut self, group: GroupName, id: MessageId, label: Bytes) {
-        if let Some(group) = self.group_mut(group) {
+        if let Some(group) = self.group_quietly(group) {
             group.set_label(id, label);
         }
     }

@@ -89,6 +89,6 @@ impl Endpoint {
     /// Returns the node of a shunned user that has tried to enter a group with the last datagram.
     #[doc(hidden)]
     pub fn take_turned_away(&mut self) -> Option<(GroupName, Incarnation)> {
-        self.rules.turned_away.take()
+        self.rules.quietly().turned_away.take()
     }
 }

@@ -78,7 +78,7 @@ use conversations::Conversations;
 use former_groups::FormerGroups;
 use refusals::RefusalQueue;
 use relay::Relay;
-use schedule::{EventCursor, Sweep, TransmitScheduler};
+use schedule::{EventCursor, OutsideDeadlines, Sweep, TransmitScheduler};
 use user_names::UserNames;
 use watched::Watched;
 
@@ -452,17 +452,17 @@ impl Endpoint {
         self.groups.quietly().values_mut().find(|group| group.name() == name)
     }
 
-    /// Returns the next deadline outside of the groups.
-    fn outside_timeout(&self) -> Option<Wakeup> {
+    fn outside_deadlines(&self) -> OutsideDeadlines {
         let others =
             Wakeup::earliest(self.conversations.poll_timeout(&self.mesh), self.gossip.poll_timeout());
-        Wakeup::earliest(self.mesh.poll_timeout(), others)
+        OutsideDeadlines { mesh: self.mesh.poll_timeout(), others }
     }
 
     /// Whether no deadline has passed, except for those of the frames about messages.
     fn waits_only_for_traffic(&self, now: Instant) -> bool {
         let Sweep::Done(outside) = self.schedule.sweep else { return false };
-        let mut deadlines = self.groups.values().map(Group::upkeep_timeout).chain([outside]).flatten();
+        let mut deadlines =
+            self.groups.values().map(Group::upkeep_timeout).chain([outside.earliest()]).flatten();
         !self.has_changes() && deadlines.all(|wakeup| now < wakeup.at)
     }
 
@@ -532,11 +532,11 @@ impl Machine for Endpoint {
 
     fn poll_timeout(&self) -> Option<Wakeup> {
         let groups = self.groups.values().filter_map(Group::poll_timeout);
-        let others = match self.schedule.sweep {
-            Sweep::Done(wakeup) if !self.has_changes() => wakeup,
-            _ => self.outside_timeout(),
+        let outside = match self.schedule.sweep {
+            Sweep::Done(deadlines) if !self.has_changes() => deadlines,
+            _ => self.outside_deadlines(),
         };
-        let others = Wakeup::earliest(others, self.schedule.poll_timeout());
+        let others = Wakeup::earliest(outside.earliest(), self.schedule.poll_timeout());
         groups.map(Some).fold(others, Wakeup::earliest)
     }
 }

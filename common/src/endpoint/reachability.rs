@@ -39,7 +39,8 @@ impl Endpoint {
 
     /// Sets whether the program has lost its outside relay. Until that is back, no datagrams leave for it.
     pub fn set_outside_relay_down(&mut self, now: Instant, is_down: bool) {
-        if self.mesh.set_outside_relay_down(now, is_down) {
+        if self.mesh.quietly().set_outside_relay_down(now, is_down) {
+            self.schedule.handle_change();
             self.schedule.handle_command(now);
         }
     }

@@ -14,8 +14,22 @@ pub(super) enum Sweep {
     #[default]
     Due,
     Running,
-    /// Only frames about messages can be due, until a layer changes or this deadline outside of the groups passes.
-    Done(Option<Wakeup>),
+    /// Only frames about messages can be due, until a layer changes or one of these deadlines passes.
+    Done(OutsideDeadlines),
+}
+
+/// The next deadlines outside of the groups.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct OutsideDeadlines {
+    pub(super) mesh: Option<Wakeup>,
+    pub(super) others: Option<Wakeup>,
+}
+
+impl OutsideDeadlines {
+    #[inline]
+    pub(super) fn earliest(self) -> Option<Wakeup> {
+        Wakeup::earliest(self.mesh, self.others)
+    }
 }
 
 /// The order of sending. Relayed and own datagrams leave alternately, and peers are served in turn.
@@ -35,23 +49,35 @@ pub(super) struct TransmitScheduler {
     pub(super) due: Vec<Incarnation>,
     /// Whether such a round has sent anything.
     pub(super) has_sent: bool,
+    /// Whether there has been input since such a round has last told a resting mesh who is awaited.
+    pub(super) has_input: bool,
 }
 
 impl TransmitScheduler {
     /// Handles input, after which own datagrams may be due.
     pub(super) fn handle_input(&mut self) {
         self.is_own_sent = false;
+        self.has_input = true;
     }
 
     /// Handles a command of the application. Its datagrams leave at once, not with the next heartbeat.
     pub(super) fn handle_command(&mut self, now: Instant) {
-        self.is_own_sent = false;
+        self.handle_input();
         self.command_at = Some(now);
     }
 
     /// Handles a change after which anything may be due.
     pub(super) fn handle_change(&mut self) {
         self.sweep = Sweep::Due;
+    }
+
+    /// Whether anything but frames about messages may be due.
+    #[inline]
+    pub(super) fn needs_sweep(&self, now: Instant) -> bool {
+        match self.sweep {
+            Sweep::Done(deadlines) => deadlines.earliest().is_some_and(|wakeup| wakeup.at <= now),
+            Sweep::Due | Sweep::Running => true,
+        }
     }
 
     /// Handles a message that the application has given to a group.

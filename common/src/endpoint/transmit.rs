@@ -18,6 +18,7 @@ const HEARTBEAT_ROOM: usize = 256;
 
 impl Endpoint {
     /// Packs datagrams with what is due for this peer. Returns `None` if nothing is.
+    #[inline(never)] // `bench count` counts its calls.
     pub(super) fn pack(&mut self, now: Instant, node: Incarnation) -> Option<Transmit> {
         let Some(to) = self.mesh.next_hop(node) else {
             for group in self.groups.values_mut() {
@@ -98,14 +99,41 @@ impl Endpoint {
 
     /// Tells the mesh whether anything waits for this peer, and whether messages to it get lost.
     fn note_waits(&mut self, now: Instant, node: Incarnation) {
-        // A group asks a shunned node nothing, and would wait for its answer for ever.
-        let awaits = |group: &Group| {
-            group.awaits(now, &self.mesh, node) && !self.rules.shuns(group.name(), &self.channel, node)
-        };
-        let is_awaited = self.groups.values().any(awaits) || self.conversations.await_node(node);
+        let is_awaited = self.awaits_in_groups(now, node) || self.conversations.await_node(node);
         self.mesh.set_awaited(now, node, is_awaited);
-        if is_awaited && self.groups.values().any(|group| group.has_timeouts(node)) {
+        if is_awaited && self.has_timeouts(node) {
             self.mesh.handle_losses(now, node);
+        }
+    }
+
+    fn awaits_in_groups(&self, now: Instant, node: Incarnation) -> bool {
+        // A group asks a shunned node nothing, and would wait for its answer for ever.
+        self.groups.values().any(|group| {
+            group.awaits(now, &self.mesh, node) && !self.rules.shuns(group.name(), &self.channel, node)
+        })
+    }
+
+    fn has_timeouts(&self, node: Incarnation) -> bool {
+        self.groups.values().any(|group| group.has_timeouts(node))
+    }
+
+    /// Lets a resting mesh follow the messages without a sweep. It asks a peer only while something waits for that one.
+    fn follow_waits(&mut self, now: Instant) {
+        let mut has_moved = false;
+        let mut served = None;
+        let has_private = self.conversations.has_unconfirmed();
+        while let Some(node) = self.mesh.peer_after(served) {
+            served = Some(node);
+            let is_awaited =
+                self.awaits_in_groups(now, node) || (has_private && self.conversations.await_node(node));
+            has_moved |= self.mesh.quietly().set_awaited(now, node, is_awaited);
+            if is_awaited && self.has_timeouts(node) {
+                self.mesh.quietly().handle_losses(now, node);
+                has_moved = true;
+            }
+        }
+        if has_moved && let Sweep::Done(deadlines) = &mut self.schedule.sweep {
+            deadlines.mesh = self.mesh.poll_timeout();
         }
     }
 
@@ -160,12 +188,14 @@ impl Endpoint {
         if self.has_changes() {
             self.schedule.handle_change();
         }
-        let transmit = match self.schedule.sweep {
-            Sweep::Done(wakeup) if wakeup.is_none_or(|wakeup| now < wakeup.at) => {
-                return self.poll_traffic(now);
+        if !self.schedule.needs_sweep(now) {
+            let transmit = self.poll_traffic(now);
+            // A new wait may have made a question due.
+            if transmit.is_some() || !self.schedule.needs_sweep(now) {
+                return transmit;
             }
-            _ => self.sweep(now),
-        };
+        }
+        let transmit = self.sweep(now);
         self.forget_changes();
         transmit
     }
@@ -198,14 +228,20 @@ impl Endpoint {
         for group in self.groups.quietly().values_mut().filter(|group| has_sent || group.is_paused()) {
             group.pump(now);
         }
+        if self.mesh.rests() && (std::mem::take(&mut self.schedule.has_input) | has_sent) {
+            self.follow_waits(now);
+        }
         None
     }
 
     /// Packs datagrams with the frames about messages that are due for a member.
     fn pack_traffic(&mut self, now: Instant, node: Incarnation) -> Option<Transmit> {
         let is_shunned = |group: &Group| self.rules.shuns(group.name(), &self.channel, node);
+        let is_shunned = self.rules.shuns_any() && self.groups.values().any(is_shunned);
+        // At rest, a copy makes the mesh ask the peer.
+        let may_be_copied = self.mesh.rests() && self.mesh.may_copy_to(now, node);
         let to = match self.mesh.plain_hop(now, node) {
-            Some(to) if !(self.rules.shuns_any() && self.groups.values().any(is_shunned)) => to,
+            Some(to) if !is_shunned && !may_be_copied => to,
             _ => return self.pack(now, node),
         };
         let mut packer = self.channel.packer(node);
@@ -249,10 +285,9 @@ impl Endpoint {
         for group in self.groups.values_mut() {
             group.pump(now);
         }
-        // Idle mode looks at all peers for each message.
-        let may_end = !self.mesh.rests() && self.groups.values().all(Group::is_steady);
+        let may_end = self.groups.values().all(Group::is_steady);
         if may_end && matches!(self.schedule.sweep, Sweep::Running) {
-            self.schedule.sweep = Sweep::Done(self.outside_timeout());
+            self.schedule.sweep = Sweep::Done(self.outside_deadlines());
         }
         None
     }

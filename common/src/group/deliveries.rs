@@ -127,6 +127,10 @@ impl Deliveries {
         self.catch_up.is_some()
     }
 
+    pub(super) fn has_unread_message(&self) -> bool {
+        self.ready.has_message()
+    }
+
     pub(super) fn has_event(&self) -> bool {
         !self.ready.is_empty()
     }

@@ -26,6 +26,10 @@ impl Unread {
         self.items.is_empty()
     }
 
+    pub(super) fn has_message(&self) -> bool {
+        self.items.len() > self.news
+    }
+
     /// Returns the size of the queue in fragments.
     pub(super) fn size(&self) -> usize {
         self.size

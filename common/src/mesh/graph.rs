@@ -65,17 +65,23 @@ impl<'a> Graph<'a> {
         via: Via<'_>,
         may_be_direct: bool,
     ) -> Option<(Incarnation, u32)> {
+        let heard_by = |node| {
+            let peers = self.sets.get(&node).into_iter().flat_map(|links| &links.peers);
+            peers.filter(|peer| counts(peer)).map(|peer| peer.node)
+        };
+        let is_first_hop =
+            |node| (node != to || may_be_direct) && heard_by(node).any(|before| before == from);
+        // While a node joins, no one hears it yet, and the search would try every path.
+        if !self.sets.keys().copied().any(is_first_hop) {
+            return None;
+        }
         let mut ways: BTreeMap<Incarnation, Vec<BTreeSet<Incarnation>>> = BTreeMap::new();
         let mut reached = VecDeque::from([(to, self.wanted_by.get(&to)?.clone(), 1)]);
         while let Some((node, knowers, hops)) = reached.pop_front() {
-            let peers = self.sets.get(&node).into_iter().flat_map(|links| &links.peers);
-            for before in peers.filter(|peer| counts(peer)).map(|peer| peer.node) {
-                if before == from && node == to && !may_be_direct {
-                    continue;
-                }
-                if before == from {
-                    return Some((node, hops));
-                }
+            if is_first_hop(node) {
+                return Some((node, hops));
+            }
+            for before in heard_by(node).filter(|&before| before != from) {
                 let Some(wanted_by) = self.wanted_by.get(&before) else { continue };
                 if !knowers.contains(&before) || !via(before) {
                     continue;

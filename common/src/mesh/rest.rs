@@ -188,11 +188,12 @@ impl Mesh {
         }
     }
 
-    /// Sets whether a group or conversation waits for this peer.
-    pub fn set_awaited(&mut self, now: Instant, node: Incarnation, is_awaited: bool) {
-        if let Some(peer) = self.peers.get_mut(&node) {
-            peer.rest.awaited_since = is_awaited.then(|| peer.rest.awaited_since.unwrap_or(now));
-        }
+    /// Sets whether a group or conversation waits for this peer. Returns whether that has changed.
+    pub fn set_awaited(&mut self, now: Instant, node: Incarnation, is_awaited: bool) -> bool {
+        let Some(peer) = self.peers.get_mut(&node) else { return false };
+        let before = peer.rest.awaited_since;
+        peer.rest.awaited_since = is_awaited.then(|| before.unwrap_or(now));
+        before.is_some() != is_awaited
     }
 
     /// Sends a resting peer heartbeats for a while, because messages to it get lost. A few lucky answers would hide that.

@@ -97,6 +97,11 @@ impl Mesh {
         self.second_way(now, node, Original::New).is_some()
     }
 
+    /// Whether a repetition for a peer would take a second way. That includes all cases in which a new message would.
+    pub(crate) fn may_copy_to(&self, now: Instant, node: Incarnation) -> bool {
+        self.second_way(now, node, Original::Repetition).is_some()
+    }
+
     #[inline]
     fn second_way(&self, now: Instant, node: Incarnation, original: Original) -> Option<SocketAddr> {
         if self.may_need_copies || self.rests() { self.find_second_way(now, node, original) } else { None }

@@ -486,7 +486,7 @@ impl Group {
             None => is_member && view.id >= request.view && !self.deliveries.will_come_to(request.view),
             Some(may_answer) => may_answer,
         };
-        let is_unread = self.deliveries.has_event() && !self.deliveries.history.is_empty();
+        let is_unread = self.deliveries.has_unread_message() && !self.deliveries.history.is_empty();
         if may_answer && !(is_unread && self.deliveries.history.labels.are_awaited(now, request.view)) {
             let history = &mut self.deliveries.history;
             self.membership.send_history(from, || {
