@@ -117,6 +117,10 @@ impl MainLoop {
             let has_more = self.send_and_show(user, now);
             self.update_screens(user);
             self.pass_tasks(now);
+            // The last events wait for the last records, and whoever has ended the program waits for those.
+            if self.session.is_over() {
+                self.store.hurry();
+            }
             if let Some(show_until) = self.session.show_until() {
                 let by = *flushed_by.get_or_insert(now + FLUSH_WITHIN);
                 let is_flushed = now >= by || user.is_flushed();

@@ -166,6 +166,7 @@ impl Batch<'_> {
         stored.last += 1;
         stored.bytes += MESSAGE_COST + (text.len() + clock.len()) as u64;
         stored.highest = stored.highest.max(sort_time);
+        stored.lowest_added = Some(stored.lowest_added.map_or(sort_time, |lowest| lowest.min(sort_time)));
         stored.has_amendments |= matches!(target, Amends::Message(_));
         let (number, has_amendments) = (stored.number, stored.has_amendments);
         // A line has the time of this computer, whose clock may be ahead of the author's.

@@ -44,6 +44,8 @@ pub(super) struct StoredChat {
     /// The highest sort times of its messages and of its lines.
     pub(super) highest: i64,
     pub(super) highest_line: i64,
+    /// The lowest sort time of the messages that were added since the batch last settled.
+    pub(super) lowest_added: Option<i64>,
     /// The line of the gap that the current catch-up has reported.
     gap: Option<i64>,
     /// The sort time and the row number of the message that is marked as the first of the current view.
@@ -619,6 +621,7 @@ impl<'a> Batch<'a> {
                         bytes,
                         highest: row.get(4)?,
                         highest_line: row.get(5)?,
+                        lowest_added: None,
                         gap: None,
                         first_of_view: None,
                         known: KnownSenders::default(),
@@ -644,8 +647,11 @@ impl<'a> Batch<'a> {
         )?;
         let mut trimmed = None;
         for (chat, stored) in self.cache.rows.iter_mut().filter(|(_, stored)| stored.is_changed) {
+            let talk = Talk { db: self.transaction, chat: *chat, number: stored.number };
+            if let Some(sort_time) = stored.lowest_added.take() {
+                talk.forget_digests(sort_time)?;
+            }
             if stored.bytes > self.history {
-                let talk = Talk { db: self.transaction, chat: *chat, number: stored.number };
                 stored.bytes = talk.trim(stored.bytes, self.history)?;
                 trimmed = Some(*chat);
             }

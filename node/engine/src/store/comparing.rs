@@ -1,12 +1,14 @@
 //! Compares what another store has answered with this one.
 
 use decury::base::id::MessageId;
+use decury::identity::UserKey;
 use decury_model::payload;
 use decury_model::payload::sync::{Listed, Part, Span};
 use decury_model::records::sync::{Comparison, Difference, DifferingPart, NAMED_MAX, Theirs};
 use ring::digest;
 use rusqlite::{Error, params};
 
+use super::digests::{Cut, Digests};
 use super::place::{Place, Stretch};
 use super::reading::Talk;
 use super::row::{BY_ID, bytes, id_columns, message_id, number, optional_number, time_column};
@@ -56,7 +58,7 @@ pub(super) fn compare(talk: Option<Talk<'_>>, comparison: &Comparison) -> Result
                 if span.is_empty() {
                     break;
                 }
-                let own = talk.map(|talk| talk.part(span, part.count)).transpose()?;
+                let own = talk.map(|talk| talk.part(comparison.source, span, part)).transpose()?;
                 let is_passed = || talk.map_or(Ok(false), |talk| talk.has_passed(part.hash));
                 if own != Some(part) && !is_passed()? {
                     difference.parts.push(DifferingPart {
@@ -110,19 +112,28 @@ impl Talk<'_> {
     }
 
     /// Hashes a span. It stops once there are more messages than the other store has.
-    fn part(self, span: Span, theirs: u32) -> Result<Part, Error> {
+    fn part(self, source: UserKey, span: Span, theirs: Part) -> Result<Part, Error> {
+        let digests = Digests::new(self, Cut::Of(source))?;
+        if let Some(known) = digests.of(span)? {
+            return Ok(known);
+        }
         let mut select = self.db.prepare_cached(
             "SELECT incarnation, joined, count, sort_time FROM messages WHERE number >> 40 = ? AND sort_time >= ? AND sort_time < ?
              ORDER BY sort_time DESC, incarnation DESC, joined DESC, count DESC",
         )?;
         let mut rows = select.query([self.number, time_column(span.from), time_column(span.to)])?;
         let mut hash = PartHash::default();
-        while hash.count() <= theirs
+        while hash.count() <= theirs.count
             && let Some(row) = rows.next()?
         {
             hash.add(message_id(row)?, number(row, 3)?);
         }
-        Ok(hash.finish(span.from))
+        let own = hash.finish(span.from);
+        // A part that differs is about to change, and may not have been read to its end.
+        if own.hash == theirs.hash && own.count == theirs.count {
+            digests.add(own, span.to)?;
+        }
+        Ok(own)
     }
 
     pub(super) fn listed(self, id: MessageId) -> Result<Option<Listed>, Error> {

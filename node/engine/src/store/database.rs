@@ -36,7 +36,7 @@ const MEMORY_HISTORY: u64 = 8 << 20;
 /// The most pages of 4 KiB in memory. Beyond that, the database behaves like a full disk.
 const MEMORY_PAGES: u32 = 1 << 18;
 /// Room for all statements that are prepared once.
-const STATEMENTS: usize = 176;
+const STATEMENTS: usize = 180;
 /// With this, only a commit needs room on the disk, so a preview works without any.
 pub(super) const NO_SPILLING: &str = "PRAGMA cache_spill = OFF; PRAGMA temp_store = MEMORY";
 

@@ -136,7 +136,8 @@ fn former_store() -> StoreDir {
     );
     let db = Connection::open(scratch.file()).unwrap();
     db.execute_batch(
-        "DROP TRIGGER offer_goes; DROP TRIGGER offer_moves; DROP TABLE files; DROP TABLE copies; DROP TABLE room;
+        "DROP TRIGGER digest_loses; DROP TRIGGER digest_changes; DROP TABLE digests; DROP TABLE replacements;
+         DROP TRIGGER offer_goes; DROP TRIGGER offer_moves; DROP TABLE files; DROP TABLE copies; DROP TABLE room;
          ALTER TABLE unsent DROP COLUMN id; ALTER TABLE unsent DROP COLUMN sent_at;
         ALTER TABLE talks DROP COLUMN read_ranges; ALTER TABLE talks DROP COLUMN removed;
          DROP TABLE deleted_files; DELETE FROM facts WHERE name = 'last_file'; PRAGMA user_version = 23;

@@ -115,7 +115,8 @@ mod tests {
     fn senders_that_format_12_has_forgotten_are_known_again_in_their_order() {
         let scratch = StoreDir::new();
         drop(scratch.open(PLENTY));
-        let aged = "DROP TABLE unsent; DROP TABLE lines; DROP TABLE receipts; DROP TABLE roster; DROP TABLE gaps;
+        let aged = "DROP TRIGGER digest_loses; DROP TRIGGER digest_changes; DROP TABLE digests;
+            DROP TABLE unsent; DROP TABLE lines; DROP TABLE receipts; DROP TABLE roster; DROP TABLE gaps;
             DROP INDEX reading_order; DROP INDEX unproven; DROP TABLE choices; DROP TABLE parcels;
             ALTER TABLE talks DROP COLUMN read_time; CREATE TABLE subscriptions (talk TEXT, user TEXT, subscription BLOB);
             ALTER TABLE talks DROP COLUMN horizon; ALTER TABLE messages DROP COLUMN sort_time;

@@ -21,6 +21,7 @@ mod comparing;
 mod copies;
 pub mod data_dir;
 mod database;
+mod digests;
 mod erasing;
 #[cfg(test)]
 mod erasing_tests;

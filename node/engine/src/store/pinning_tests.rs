@@ -59,7 +59,8 @@ fn format_25_gets_its_pin_and_no_old_edit_becomes_unread() {
     write(&mut database, plan());
     write(&mut database, [JournalRecord::Read { chat, id: id(u64::MAX, 0, 1) }]);
     drop(database);
-    let aged = "UPDATE messages SET amends = '' WHERE amends = 'pin'; DROP TABLE replacements; PRAGMA user_version = 25;";
+    let aged = "UPDATE messages SET amends = '' WHERE amends = 'pin'; DROP TABLE replacements;
+        DROP TRIGGER digest_loses; DROP TRIGGER digest_changes; DROP TABLE digests; PRAGMA user_version = 25;";
     Connection::open(scratch.file()).unwrap().execute_batch(aged).unwrap();
 
     let database = scratch.open(PLENTY);

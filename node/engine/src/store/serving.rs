@@ -10,13 +10,15 @@ use decury::endpoint::VectorClock;
 use decury::identity::UserKey;
 use decury_model::messages::rows::{MessageRange, Receipt};
 use decury_model::payload::sync::{
-    Answer, Exchange, LISTED_MAX, Listed, Part, Query, RUN_BYTES, RUN_MAX, Run, RunRow, Span, Wish,
+    Answer, Exchange, LISTED_MAX, Listed, PART_SIZE_MAX, Part, Query, RUN_BYTES, RUN_MAX, Run, RunRow, Span,
+    Wish,
 };
 use decury_model::records::sync::Serving;
 use decury_model::{Change, Chat, payload};
 use rusqlite::{Error, OptionalExtension as _, Row, params};
 
 use super::comparing::PartHash;
+use super::digests::{Cut, Digests};
 use super::reading::Talk;
 use super::row::{
     COUNT_BITS, author_proof, bytes, id_columns, message_id, number, optional_number, parsed, time_column,
@@ -130,23 +132,41 @@ impl Source<'_> {
         Ok(true)
     }
 
-    /// Cuts a span into parts of this size. Messages with the same time stay together.
+    /// Cuts a span into parts of at most this size. Messages with the same time stay together.
+    ///
+    /// The largest parts keep their bounds from one meeting to the next, so that both stores can remember their hashes.
     fn parts(self, span: Span, size: u32) -> Result<Answer, Error> {
+        let Source { first_row, keys, has_keyless, .. } = self;
+        let digests = Digests::new(self.talk, Cut::Own { first_row, keys, has_keyless })?;
+        let is_largest = size == PART_SIZE_MAX;
+        let mut rest = Span { from: span.from.max(self.floor), to: span.to };
         let mut parts = List::new();
+        while !rest.is_empty() && !parts.is_full() {
+            let known = if is_largest { digests.last_within(rest)? } else { None };
+            let unknown = Span { from: known.map_or(rest.from, |(_, to)| to), to: rest.to };
+            let part = match (self.last_part(unknown, size)?, known) {
+                (Some(new), _) if is_largest => digests.add(new, rest.to).map(|()| new)?,
+                (Some(part), _) | (None, Some((part, _))) => part,
+                (None, None) => return Ok(Answer::Parts { parts, has_more: false }),
+            };
+            rest.to = part.from;
+            let _has_room = parts.try_push(part);
+        }
+        Ok(Answer::Parts { parts, has_more: !rest.is_empty() })
+    }
+
+    /// Hashes about so many of the latest messages in a span, if it has any.
+    fn last_part(self, span: Span, size: u32) -> Result<Option<Part>, Error> {
         let (mut hash, mut from) = (PartHash::default(), span.to);
         let is_all = self.scan(span, "", |id, time, _| {
             if hash.count() >= size.max(1) && time < from {
-                let _has_room = parts.try_push(std::mem::take(&mut hash).finish(from));
+                return Ok(false);
             }
             hash.add(id, time);
             from = time;
-            Ok(!parts.is_full())
+            Ok(true)
         })?;
-        if is_all && hash.count() > 0 {
-            let last: Part = hash.finish(span.from.max(self.floor));
-            let _has_room = parts.try_push(last);
-        }
-        Ok(Answer::Parts { parts, has_more: !is_all })
+        Ok((hash.count() > 0).then(|| hash.finish(if is_all { span.from } else { from })))
     }
 
     /// Lists about this many messages of a span.

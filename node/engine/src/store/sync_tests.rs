@@ -1,5 +1,8 @@
 //! What one store tells another, and what that one makes of it.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+
 use decury::base::id::{Incarnation, MessageId};
 use decury::base::rng::Rng;
 use decury::endpoint::StoredMessage;
@@ -7,13 +10,14 @@ use decury_model::messages::rows::SystemLine;
 use decury_model::messages::times::Times;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::group_codec;
-use decury_model::payload::sync::{Answer, Listed, Query, Scope, Span, SyncNote, Wish};
+use decury_model::payload::sync::{Answer, Listed, PART_SIZE_MAX, Part, Query, Scope, Span, SyncNote, Wish};
 use decury_model::records::journal_record::{ExportFormat, ExportRequest};
 use decury_model::records::sync::{Comparison, Difference, Serving, Theirs};
 use decury_model::session::sample;
 use decury_model::{Accepted, Amendment, Change, Chat, JournalRecord, Origin, StoreReply, StoreTask};
 use rusqlite::Connection;
 
+use super::comparing::PartHash;
 use super::database::Database;
 use super::tests::{PLENTY, StoreDir, delivered, history, id, name, secret, texts, write};
 
@@ -65,7 +69,7 @@ fn serve(database: &mut Database, floor: u64, query: Query) -> Answer {
 }
 
 fn compare(database: &mut Database, theirs: Theirs) -> Difference {
-    let comparison = Comparison { number: 1, chat: chat(), wanted_from: 0, theirs };
+    let comparison = Comparison { number: 1, chat: chat(), source: secret(8).key(), wanted_from: 0, theirs };
     match database.run(&[(0, StoreTask::Compare(Box::new(comparison)))]).unwrap().pop() {
         Some(StoreReply::Compared(_, Some(difference))) => *difference,
         reply => panic!("{reply:?}"),
@@ -92,6 +96,73 @@ fn only_the_part_with_a_hole_differs() {
     assert!(
         matches!(differing[..], [part] if part.span.contains(500) && (part.theirs, part.own) == (16, 15))
     );
+}
+
+/// Returns the largest parts above a floor, after checking each against the store's messages.
+fn checked_parts(database: &mut Database, floor: u64) -> Vec<Part> {
+    let answer = serve(database, floor, Query::Parts { span: ALL, size: PART_SIZE_MAX });
+    let Answer::Parts { parts, has_more: false } = answer else { panic!("{answer:?}") };
+    let mut rest = database.listed(chat()).unwrap();
+    rest.retain(|listed| listed.sort_time >= floor);
+    for part in parts.iter() {
+        let mut hash = PartHash::default();
+        while let Some(listed) = rest.pop_if(|listed| listed.sort_time >= part.from) {
+            hash.add(listed.id, listed.sort_time);
+        }
+        assert_eq!(*part, hash.finish(part.from));
+    }
+    assert_eq!(rest, []);
+    parts.to_vec()
+}
+
+/// Returns the number of the source's parts that the asker has otherwise.
+fn differing(asker: &mut Database, source: &mut Database) -> usize {
+    compare(asker, Theirs::Parts { to: u64::MAX, parts: checked_parts(source, 0) }).parts.len()
+}
+
+#[test]
+fn remembered_hashes_follow_each_change_of_the_messages() {
+    let even = || (1..=7_000).map(|count| 2 * count);
+    let moved = |count, sort_time| {
+        JournalRecord::Moved(chat(), vec![Listed { id: id(1, 0, count), sort_time, written: None }])
+    };
+    let (mut ann, mut bob) = (store(u64::MAX, even()), store(u64::MAX, even()));
+    assert_eq!(differing(&mut ann, &mut bob), 0);
+    for change in [backfill([14_001]), backfill([3]), moved(13_000, 7), moved(4, 100_001)] {
+        write(&mut bob, [change.clone()]);
+        assert_ne!(differing(&mut ann, &mut bob), 0);
+        write(&mut ann, [change]);
+        assert_eq!(differing(&mut ann, &mut bob), 0);
+    }
+    checked_parts(&mut bob, 20_000);
+    assert_eq!(differing(&mut ann, &mut bob), 0);
+    write(&mut ann, [backfill([5])]);
+    assert_eq!(differing(&mut ann, &mut bob), 1);
+    bob.connection.execute("DELETE FROM messages WHERE count = 9000", []).unwrap();
+    assert_eq!(differing(&mut ann, &mut bob), 2);
+}
+
+#[test]
+fn a_later_meeting_reads_only_the_latest_messages() {
+    let steps = |database: &mut Database, work: &dyn Fn(&mut Database)| {
+        let count = Arc::new(AtomicU32::new(0));
+        let counter = count.clone();
+        let note = move || counter.fetch_add(1, Ordering::Relaxed) == u32::MAX;
+        database.connection.progress_handler(100, Some(note)).unwrap();
+        work(database);
+        count.load(Ordering::Relaxed)
+    };
+    let meet = |database: &mut Database| {
+        let answer = serve(database, 0, Query::Parts { span: ALL, size: PART_SIZE_MAX });
+        let Answer::Parts { parts, .. } = answer else { panic!("{answer:?}") };
+        assert_eq!(compare(database, Theirs::Parts { to: u64::MAX, parts: parts.to_vec() }).parts, []);
+    };
+    let size = u64::from(PART_SIZE_MAX);
+    let mut database = store(u64::MAX, 1..=4 * size);
+    let first = steps(&mut database, &meet);
+    assert!(steps(&mut database, &meet) < first / 100);
+    write(&mut database, [backfill([4 * size + 1])]);
+    assert!(steps(&mut database, &meet) < first / 3);
 }
 
 #[test]
@@ -163,6 +234,7 @@ fn format_14_keeps_its_order_and_gives_each_author_a_floor() {
         [(1, "two"), (2, "b"), (3, "c")].map(|(count, text)| delivered("g", id(1, 0, count), text));
     write(&mut scratch.open(PLENTY), [joined].into_iter().chain(messages));
     let older = "UPDATE messages SET written = CASE count WHEN 1 THEN 100 WHEN 2 THEN 50 ELSE 300 END;
+        DROP TRIGGER digest_loses; DROP TRIGGER digest_changes; DROP TABLE digests; DROP TABLE replacements;
         DROP TABLE roster; DROP TABLE gaps; DROP INDEX reading_order; DROP INDEX unproven; DROP INDEX line_order;
         ALTER TABLE talks DROP COLUMN horizon; ALTER TABLE messages DROP COLUMN sort_time;
         ALTER TABLE lines DROP COLUMN sort_time; ALTER TABLE talks DROP COLUMN read_time;

@@ -136,8 +136,13 @@ impl Store {
             log::error!("internal error: the storage thread has ended");
         }
         if is_urgent {
-            _ = self.hurry.try_send(());
+            self.hurry();
         }
+    }
+
+    /// Has the tasks so far written without a pause.
+    pub fn hurry(&self) {
+        _ = self.hurry.try_send(());
     }
 
     /// Reads earlier messages, and waits for them. Call this before any other task, since it drops all other answers.

@@ -1,6 +1,6 @@
 //! The thread that writes the file. Tasks that arrive during one batch form the next one.
 //!
-//! No one waits for the messages of groups, so these gather for a moment after a commit. Any other task ends that pause.
+//! No one waits for the messages of groups, so these gather for a moment before a commit. Any other task ends that pause.
 //!
 //! A search gets one slice after each batch, and all the time in which the thread would otherwise wait. Only while writing
 //! fails does it run at once, because the unsaved records exist just for the length of one transaction.
@@ -25,6 +25,8 @@ use super::unsaved::{self, is_request};
 const BATCH: usize = 4_096;
 /// The longest time between a commit and the next batch.
 const PAUSE: Duration = Duration::from_millis(50);
+/// The time that a task may wait after a silence. The members on this computer deliver its message meanwhile.
+const FIRST_PAUSE: Duration = Duration::from_millis(5);
 /// Interval at which a failed write is repeated.
 const RETRY_EVERY: Duration = Duration::from_secs(1);
 /// The time without a further withdrawal after which a small store is rebuilt, and the longest time for which that waits.
@@ -150,6 +152,7 @@ impl Worker {
         while self.is_searching() && !self.is_sweeping() && self.tasks.is_empty() {
             self.advance_search();
         }
+        let was_idle = self.tasks.is_empty();
         let first = match (&self.failed, self.withdrawals) {
             (Some(failed), _) => self.tasks.recv_deadline(failed.retry_at),
             (None, _) if self.is_sweeping() => self.tasks.recv_timeout(Duration::ZERO),
@@ -160,6 +163,9 @@ impl Worker {
             Ok(task) => self.take(task),
             Err(RecvTimeoutError::Timeout) => return true,
             Err(RecvTimeoutError::Disconnected) => return false,
+        }
+        if was_idle && self.waiting.iter().all(|(_, task)| task.can_wait()) {
+            _ = self.hurried.recv_timeout(FIRST_PAUSE);
         }
         self.is_drained = false;
         _ = self.hurried.try_recv();

@@ -46,6 +46,8 @@ pub struct Comparison {
     /// The number that the result repeats.
     pub number: u32,
     pub chat: Chat,
+    /// The user of the other store.
+    pub source: UserKey,
     /// The lowest sort time that is wanted from the other store.
     pub wanted_from: u64,
     /// What the other store has.

@@ -338,7 +338,7 @@ impl Pull {
             Chat::Group(group) if self.key != core.me => core.absence_end(group).unwrap_or(0),
             Chat::Group(_) | Chat::User(_) => 0,
         };
-        let comparison = Comparison { number, chat: self.chat, wanted_from, theirs };
+        let comparison = Comparison { number, chat: self.chat, source: self.key, wanted_from, theirs };
         core.journal.request(StoreTask::Compare(Box::new(comparison)));
         self.stage = Stage::Comparing { number, step, rest };
     }

@@ -355,3 +355,23 @@ CREATE TABLE sweeps (talk INTEGER PRIMARY KEY, next INTEGER NOT NULL, last INTEG
 
 -- The hashes of parts of other stores in which sync has found nothing but deleted messages and stored ones.
 CREATE TABLE passed (number INTEGER PRIMARY KEY, talk INTEGER NOT NULL, hash BLOB NOT NULL, UNIQUE (talk, hash));
+
+-- The hashes that sync has computed over the messages with sort times from `since` to before `until`. See `digests.rs`.
+CREATE TABLE digests (
+    talk INTEGER NOT NULL,
+    until INTEGER NOT NULL,
+    cut BLOB NOT NULL,
+    since INTEGER NOT NULL,
+    count INTEGER NOT NULL,
+    hash BLOB NOT NULL,
+    PRIMARY KEY (talk, until, cut)
+) WITHOUT ROWID;
+
+CREATE TRIGGER digest_loses AFTER DELETE ON messages BEGIN
+    DELETE FROM digests WHERE talk = old.number >> 40 AND until > old.sort_time;
+END;
+
+CREATE TRIGGER digest_changes AFTER UPDATE OF number, sort_time, correspondent ON messages BEGIN
+    DELETE FROM digests WHERE talk = old.number >> 40 AND until > old.sort_time;
+    DELETE FROM digests WHERE talk = new.number >> 40 AND until > new.sort_time;
+END;

@@ -14,3 +14,22 @@ UPDATE talks SET read = (
 );
 
 CREATE TABLE replacements (old BLOB PRIMARY KEY, new BLOB, is_refuted INTEGER NOT NULL) WITHOUT ROWID;
+
+CREATE TABLE digests (
+    talk INTEGER NOT NULL,
+    until INTEGER NOT NULL,
+    cut BLOB NOT NULL,
+    since INTEGER NOT NULL,
+    count INTEGER NOT NULL,
+    hash BLOB NOT NULL,
+    PRIMARY KEY (talk, until, cut)
+) WITHOUT ROWID;
+
+CREATE TRIGGER digest_loses AFTER DELETE ON messages BEGIN
+    DELETE FROM digests WHERE talk = old.number >> 40 AND until > old.sort_time;
+END;
+
+CREATE TRIGGER digest_changes AFTER UPDATE OF number, sort_time, correspondent ON messages BEGIN
+    DELETE FROM digests WHERE talk = old.number >> 40 AND until > old.sort_time;
+    DELETE FROM digests WHERE talk = new.number >> 40 AND until > new.sort_time;
+END;
