@@ -10,7 +10,7 @@ use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError, bounded, unbounded};
+use crossbeam_channel::{Receiver, RecvTimeoutError, Select, Sender, TryRecvError, bounded, unbounded};
 use decury::io::Waker;
 use decury_model::base::wake::LoopWaker;
 use decury_model::input::line_kind::may_send;
@@ -354,7 +354,10 @@ fn show(
     bytes: &AtomicUsize,
     loop_waker: &LoopWaker,
 ) -> io::Result<()> {
-    for first in events {
+    // Unlike `recv`, this does not yield several times before it sleeps. Those turns would delay the main loop.
+    let mut arrival = Select::new();
+    arrival.recv(events);
+    while let Ok(first) = arrival.select().recv(events) {
         let mut count = 0;
         for (at, event) in [first].into_iter().chain(events.try_iter()).take(FLUSH_EVERY) {
             if let Some(event) = event {

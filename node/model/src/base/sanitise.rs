@@ -21,8 +21,9 @@ pub fn without_styles(text: &str) -> Cow<'_, str> {
 
 /// Replaces every unsafe character in `text` by U+FFFD. Tabs are safe.
 pub fn sanitise(text: &str) -> Cow<'_, str> {
-    let plain = |b: u8| matches!(b, b' '..=b'~' | b'\t');
-    if text.bytes().all(plain) || !text.chars().any(is_unsafe) {
+    // Without an early exit, the compiler checks many bytes at once.
+    let is_plain = text.bytes().fold(true, |all, byte| all & matches!(byte, b' '..=b'~' | b'\t'));
+    if is_plain || !text.chars().any(is_unsafe) {
         return Cow::Borrowed(text);
     }
     Cow::Owned(text.chars().map(|c| if is_unsafe(c) { char::REPLACEMENT_CHARACTER } else { c }).collect())

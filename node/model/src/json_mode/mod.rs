@@ -274,7 +274,7 @@ fn message(object: &mut Object<impl Write>, arrival: &Arrival) {
 
 /// Adds the fields of a message's content, which are the same in all events.
 fn content(object: &mut Object<impl Write>, text: &Text) {
-    object.field("text", text.for_programs()).optional("reply_to", text.reply_to().map(|id| id.to_string()));
+    object.text(&text.for_programs()).optional("reply_to", text.reply_to().map(|id| id.to_string()));
     object.optional("file", text.file()).optional("file_name", text.file_name());
     object.optional("caption", Some(text.caption()).filter(|caption| !caption.is_empty()));
     object.optional("written_at", text.written_at).optional("display_name", text.display_name.as_ref());

@@ -37,6 +37,19 @@ impl<W: Write> Object<W> {
         self.field(name, format_args!("{value}"))
     }
 
+    /// Adds the field `text`. Most texts need no escapes, which the compiler checks for many bytes at once.
+    pub(super) fn text(&mut self, text: &str) -> &mut Self {
+        let needs_escapes = text.bytes().fold(false, |any, byte| any | matches!(byte, ..b' ' | b'"' | b'\\'));
+        if needs_escapes {
+            return self.field("text", text);
+        }
+        self.name("text");
+        self.raw("\"");
+        self.raw(text);
+        self.raw("\"");
+        self
+    }
+
     /// Adds the field `id`, whose value needs no escapes.
     pub(super) fn id(&mut self, id: &MessageId) -> &mut Self {
         self.name("id");

@@ -100,10 +100,11 @@ impl Core {
 
     /// Tells the endpoint which groups are secluded now.
     pub(crate) fn update_seclusion(&mut self) {
-        let secluded = BTreeSet::from_iter(self.rosters.groups().filter(|group| self.must_seclude(*group)));
-        if secluded == self.seclusion.secluded {
+        let wanted = || self.rosters.groups().filter(|group| self.must_seclude(*group));
+        if wanted().eq(self.seclusion.secluded.iter().copied()) {
             return;
         }
+        let secluded = BTreeSet::from_iter(wanted());
         let former = std::mem::replace(&mut self.seclusion.secluded, secluded.clone());
         self.endpoint.seclude(self.now, secluded);
         for group in former {
