@@ -48,9 +48,9 @@ pub(crate) struct DeliveryLog {
 impl DeliveryLog {
     pub(crate) fn new(me: usize, run: &BenchRun) -> DeliveryLog {
         let order = match run.via {
-            Via::Nats | Via::NatsTls => BenchOrder::Fifo,
+            Via::Nats | Via::NatsTls | Via::Mosquitto => BenchOrder::Fifo,
             Via::Replica => BenchOrder::Safe,
-            Via::Json | Via::Lib | Via::Group | Via::Batches | Via::Other => run.order,
+            Via::Json | Via::Decury | Via::Lib | Via::Group | Via::Batches | Via::Other => run.order,
         };
         DeliveryLog {
             me,

@@ -5,15 +5,20 @@ use std::time::Instant;
 
 use super::checks::DeliveredMessage;
 use super::event::EventLine;
+use super::mosquitto;
+use super::options::Via;
 use super::witness::{Bye, Witness};
 use super::workload::read_text;
 
 /// Bytes read from a pipe at once.
-const BUFFER: usize = 64 * 1024;
+pub(crate) const BUFFER: usize = 64 * 1024;
 
 /// Reads until the output ends, or until something is wrong.
 pub(crate) fn listen(mut witness: Witness<'_>, output: impl Read) {
-    let result = read(&mut witness, output);
+    let result = match witness.run.via {
+        Via::Mosquitto => mosquitto::read(&mut witness, output),
+        _ => read(&mut witness, output),
+    };
     witness.end(result);
 }
 

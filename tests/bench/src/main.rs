@@ -15,6 +15,7 @@ mod library;
 mod listener;
 mod member;
 mod membership;
+mod mosquitto;
 mod options;
 mod process;
 mod programs;
@@ -32,7 +33,7 @@ use std::process::ExitCode;
 
 use clap::Parser as _;
 use figures::BenchFigures;
-use options::{BenchArgs, Measure, Via};
+use options::{BenchArgs, Measure};
 use process::Programs;
 
 /// Exit code if nothing could be measured: wrong usage, or something is missing.
@@ -88,15 +89,15 @@ fn main() -> ExitCode {
 fn measure(args: &BenchArgs) -> Result<u64, String> {
     let runs = args.runs();
     let find = || args.programs.clone().map_or_else(Programs::find, |directory| Ok(Programs { directory }));
-    let programs = runs.iter().any(|run| run.via == Via::Json).then(find).transpose()?;
-    if runs.iter().any(|run| run.via != Via::Json) {
+    let programs = runs.iter().any(|run| run.via.has_pipes()).then(find).transpose()?;
+    if runs.iter().any(|run| !run.via.has_pipes()) {
         hosts::enter()?;
     }
     let mut report = BenchReport::open(args)?;
     let mut failed = 0;
     println!("{}", figures::HEAD);
     for run in runs {
-        let figures = match programs.as_ref().filter(|_| run.via == Via::Json) {
+        let figures = match programs.as_ref().filter(|_| run.via.has_pipes()) {
             Some(programs) => programs::run(programs, &run),
             None => library::run(&run, args.other.as_deref()),
         };

@@ -48,16 +48,16 @@ pub(crate) struct BenchArgs {
     /// With --via lib, replica or nats: the number of messages that each sender has under way
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=10_000))]
     window: Option<u64>,
-    /// Except with --via json: send each datagram alone, and drop this percentage of them
+    /// In namespaces: send each datagram alone, and drop this percentage of them
     #[arg(long, value_name = "PERCENT")]
     loss: Option<f64>,
-    /// Except with --via json: the rate of each host's link and of a server's, in kbit/s
+    /// In namespaces: the rate of each host's link and of a server's, in kbit/s
     #[arg(long, value_name = "KBIT")]
     rate: Option<f64>,
     /// With the library: use IP multicast
     #[arg(long)]
     multicast: bool,
-    /// With --via json: the directory of node and tracker [default: that of this program]
+    /// With --via json or decury: the directory of the programs [default: that of this program]
     #[arg(long, value_name = "DIR")]
     pub(crate) programs: Option<PathBuf>,
     /// The program of --via other. It gets its number, the members, the size, the pace and the seconds
@@ -226,8 +226,12 @@ pub(crate) enum Mode {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Via {
-    /// The programs, in json mode over loopback. All others have a process and a network namespace each
+    /// The program `node`, in json mode over loopback
     Json,
+    /// The program `decury`, likewise
+    Decury,
+    /// `mosquitto_pub` and `mosquitto_sub` over loopback, whatever the order. All below have a network namespace each
+    Mosquitto,
     /// The library's `Node::send` and `Node::next_event`
     Lib,
     /// The library's `Group::send` and `Group::next`
@@ -327,6 +331,13 @@ impl BenchOrder {
             BenchOrder::Total => Order::Total,
             BenchOrder::Safe => Order::Safe,
         }
+    }
+}
+
+impl Via {
+    /// Whether the members are programs that read and print lines.
+    pub(crate) fn has_pipes(self) -> bool {
+        matches!(self, Via::Json | Via::Decury | Via::Mosquitto)
     }
 }
 

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use super::options::BenchRun;
+use super::options::{BenchRun, Via};
 
 /// Unit of processor times in `/proc`, always a hundredth of a second.
 const TICK: Duration = Duration::from_millis(10);
@@ -98,9 +98,21 @@ pub(crate) fn start(
     data: &Path,
     arguments: &[&str],
 ) -> Result<(BenchProcess, ChildStdin, ChildStdout), String> {
-    let mut command = programs.command("node");
-    command.args(["--name", name, "--ui", "json", "--tracker", &tracker.address, "--bind", "127.0.0.1:0"]);
-    BenchProcess::start(command.args(arguments).arg("--data").arg(data.join(name)))
+    let mut command = node_command(programs, "node", tracker, name, data);
+    BenchProcess::start(command.args(["--bind", "127.0.0.1:0"]).args(arguments))
+}
+
+fn node_command(
+    programs: &Programs,
+    program: &str,
+    tracker: &BenchTracker,
+    name: &str,
+    data: &Path,
+) -> Command {
+    let mut command = programs.command(program);
+    command.args(["--name", name, "--ui", "json", "--tracker", &tracker.address]);
+    command.arg("--data").arg(data.join(name));
+    command
 }
 
 /// Starts a member's node, which joins the run's group at once.
@@ -111,7 +123,15 @@ pub(crate) fn start_node(
     member: usize,
     data: &Path,
 ) -> Result<(BenchProcess, ChildStdin, ChildStdout), String> {
-    start(programs, tracker, &format!("m{member}"), data, &["--join", &format!("bench:{}", run.order)])
+    let program = if run.via == Via::Decury { "decury" } else { "node" };
+    let mut command = node_command(programs, program, tracker, &format!("m{member}"), data);
+    // `decury` tries the same port first at each address.
+    command.args(["--bind", &format!("127.0.0.{}:0", member + 1)]);
+    if run.via == Via::Decury {
+        // It would call the local network, and remember its name in the user's home.
+        command.arg("--no-discover").env("HOME", data).env_remove("XDG_DATA_HOME");
+    }
+    BenchProcess::start(command.args(["--join", &format!("bench:{}", run.order)]))
 }
 
 /// A running program, which is killed when it goes out of scope.

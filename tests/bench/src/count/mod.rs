@@ -18,13 +18,15 @@ use serde::{Deserialize, Serialize};
 /// A load warms up, and then does its work within [`counted`].
 type Load = fn() -> Result<Work, Box<dyn Error>>;
 
-const LOADS: [(&str, Load); 6] = [
+const LOADS: [(&str, Load); 8] = [
     ("1 KiB", || group::burst(1024, false)),
     ("1 KiB by IP multicast", || group::burst(1024, true)),
     ("64 B", || group::burst(64, false)),
     ("64 B through send and next", handle::one_by_one),
     ("64 B through a session", session::in_json_mode),
     ("lone message", group::lone),
+    ("lone line through a session", || session::lone(false)),
+    ("lone line through a session in idle mode", || session::lone(true)),
 ];
 /// How much a count may exceed the recorded one.
 const TOLERANCE: f64 = 1.05;
@@ -124,6 +126,7 @@ fn count(load: usize) -> Result<BTreeMap<String, f64>, Box<dyn Error>> {
         ("instructions outside cryptography", profile.instructions - profile.in_cryptography),
         ("allocations", profile.allocations),
         ("calls", profile.calls),
+        ("calls of pack", profile.packs),
         ("transmits", work.transmits),
         ("datagrams", work.datagrams),
         ("bytes", work.bytes),

@@ -4,6 +4,8 @@
 const CRYPTOGRAPHY: [&str; 7] = ["ring_core", "ring::", "aesni", "gcm", "sha2::", "25519", "subtle::"];
 const ALLOCATING: [&str; 4] = ["malloc", "calloc", "realloc", "posix_memalign"];
 const SIGNING: &str = "UserSecret::sign";
+/// The function that asks all layers what is due for a peer. A message in a steady view should not need it.
+const PACKING: &str = "Endpoint>::pack";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Profile {
@@ -11,6 +13,7 @@ pub(super) struct Profile {
     pub(super) in_cryptography: u64,
     pub(super) allocations: u64,
     pub(super) calls: u64,
+    pub(super) packs: u64,
     signatures: u64,
 }
 
@@ -33,6 +36,9 @@ impl Profile {
                 }
                 if callee.ends_with(SIGNING) {
                     profile.signatures += calls;
+                }
+                if callee.ends_with(PACKING) {
+                    profile.packs += calls;
                 }
                 // The next line has the cost of the callees, which is counted where it arises.
                 lines.next();
@@ -58,6 +64,7 @@ impl Profile {
             in_cryptography: extrapolate(self.in_cryptography, slower.in_cryptography),
             allocations: extrapolate(self.allocations, slower.allocations),
             calls: extrapolate(self.calls, slower.calls),
+            packs: self.packs,
             signatures,
         })
     }
@@ -71,8 +78,13 @@ mod tests {
     fn each_instruction_counts_once() {
         let text = "events: Ir\nfn=decury::multicast::ring::Ring::grow\n0 10\ncfn=malloc\ncalls=2 0\n* 40\n+1 5\n\
                     fn=malloc\n7 40\nfn=sha2::compress\n0 100\ntotals: 155\n";
-        let expected =
-            Profile { instructions: 155, in_cryptography: 100, allocations: 2, calls: 2, signatures: 0 };
+        let expected = Profile {
+            instructions: 155,
+            in_cryptography: 100,
+            allocations: 2,
+            calls: 2,
+            ..Profile::default()
+        };
         assert_eq!(Profile::read(text), expected);
     }
 

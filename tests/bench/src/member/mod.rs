@@ -43,7 +43,7 @@ pub(crate) fn live(me: usize, run: &BenchRun) {
         Via::Batches => decury::in_batches(me, run),
         Via::Replica => replica::live(me, run),
         Via::Nats | Via::NatsTls => nats::live(me, run),
-        Via::Json | Via::Other => Err("that is another program".into()),
+        Via::Json | Via::Decury | Via::Mosquitto | Via::Other => Err("that is another program".into()),
     };
     if let Err(error) = lived {
         println!("m{me}: {error}");

@@ -20,12 +20,26 @@ pub(crate) fn measure(programs: &Programs, messages: u64) -> Result<(), String> 
 }
 
 fn measure_all(programs: &Programs, messages: u64) -> Outcome<()> {
+    measure_meetings(messages)?;
     measure_traffic(messages)?;
     let live = live_rate(programs, messages)?;
     println!("live delivery of a burst: {live:.0} messages a second");
     for (signed, what) in [(stores::RUN, "each run, as in a burst"), (1, "each message, as if typed")] {
         println!("\nwith a signature for {what}");
         measure_speed(programs, messages, signed, live)?;
+    }
+    Ok(())
+}
+
+/// Measures the time of two sessions and their stores when they meet again with nothing new.
+fn measure_meetings(messages: u64) -> Outcome<()> {
+    for messages in [messages / 10, messages] {
+        let scratch = BenchDir::new()?;
+        let create = |name| stores::create(&scratch.path().join(name), name, messages, stores::RUN, |_| true);
+        let (first, later) = traffic::time_of_meetings([&create("ann")?, &create("bob")?])?;
+        println!(
+            "a meeting with {messages} equal messages: {first:.1?} the first time, and then {later:.1?}"
+        );
     }
     Ok(())
 }

@@ -46,17 +46,34 @@ fn start(node: usize, path: &Path, syncs: bool) -> Outcome<Rig> {
 pub(super) fn of_sync(stores: [&Path; 2], lacking: u64) -> Outcome<usize> {
     // The first meeting leaves addresses and keys in the stores.
     meet(stores, false)?;
-    let (without, _) = meet(stores, false)?;
-    let (with, fetched) = meet(stores, true)?;
+    let without = meet(stores, false)?.bytes;
+    let Meeting { bytes: with, fetched, .. } = meet(stores, true)?;
     if fetched != lacking {
         return Err(format!("sync has brought {fetched} messages instead of {lacking}").into());
     }
     Ok(with.checked_sub(without).ok_or("the two meetings differ in more than sync")?)
 }
 
-/// Returns the bytes of all datagrams, and the number of messages that sync has brought.
-fn meet(stores: [&Path; 2], syncs: bool) -> Outcome<(usize, u64)> {
+/// Returns how long the first meeting of two stores takes, and the median of five later ones.
+pub(super) fn time_of_meetings(stores: [&Path; 2]) -> Outcome<(Duration, Duration)> {
+    let first = meet(stores, true)?.time;
+    let mut later = (0..5).map(|_| Ok(meet(stores, true)?.time)).collect::<Outcome<Vec<_>>>()?;
+    later.sort_unstable();
+    Ok((first, later[2]))
+}
+
+struct Meeting {
+    /// The bytes of all datagrams.
+    bytes: usize,
+    /// The number of messages that sync has brought.
+    fetched: u64,
+    /// The real time that both sessions have taken after their start.
+    time: Duration,
+}
+
+fn meet(stores: [&Path; 2], syncs: bool) -> Outcome<Meeting> {
     let mut nodes = [start(0, stores[0], syncs)?, start(1, stores[1], syncs)?];
+    let began = std::time::Instant::now();
     let (mut now, mut bytes, mut fetched) = (Instant::ZERO, 0, 0);
     let mut under_way = VecDeque::<(usize, Vec<u8>)>::new();
     while now < Instant::ZERO + MEETING {
@@ -65,7 +82,9 @@ fn meet(stores: [&Path; 2], syncs: bool) -> Outcome<(usize, u64)> {
             nodes[1 - from].session.handle_datagram(now, address(from), &mut datagram);
         }
         for (node, rig) in nodes.iter_mut().enumerate() {
-            rig.session.handle_timeout(now);
+            if rig.session.poll_timeout().is_some_and(|wakeup| wakeup.at <= now) {
+                rig.session.handle_timeout(now);
+            }
             while let Some(event) = rig.poll_event(now) {
                 fetched +=
                     u64::from(matches!(event, SessionEvent::Message(arrival) if arrival.origin.is_synced()));
@@ -82,5 +101,5 @@ fn meet(stores: [&Path; 2], syncs: bool) -> Outcome<(usize, u64)> {
             }
         }
     }
-    Ok((bytes, fetched))
+    Ok(Meeting { bytes, fetched, time: began.elapsed() })
 }
