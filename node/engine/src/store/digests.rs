@@ -14,7 +14,7 @@ use super::row::{encoded_column, number, time_column};
 const COUNT_MIN: u32 = PART_SIZE_MAX / 2;
 
 /// Who has cut a conversation into parts. The digests of one cut don't overlap.
-#[derive(Clone, Copy, serde::Serialize)]
+#[derive(Clone, Copy, Debug, serde::Serialize, serde::Deserialize)]
 pub(super) enum Cut<'a> {
     /// This store, for the askers who may read the messages from this row on that have these keys.
     Own { first_row: i64, keys: Option<&'a [u8]>, has_keyless: bool },

@@ -1,4 +1,4 @@
-//! The numbers that stand for the variants of enums in the store's columns.
+//! The numbers and bytes that stand for the variants of enums in the store's columns.
 
 use std::fmt::Debug;
 
@@ -7,6 +7,7 @@ use decury_model::records::files::FileClass;
 use decury_test_support::FixedBytes;
 
 use super::copies::Worth;
+use super::digests::Cut;
 use super::offers::{STATES, class_column};
 
 fn check<T: Copy + Debug>(fixed: &mut FixedBytes, name: &str, variants: &[T], column: impl Fn(T) -> i64) {
@@ -25,5 +26,6 @@ fn columns_have_their_fixed_bytes() {
     check(&mut fixed, "Worth", &worths, |worth| worth as i64);
     let receipts = [Receipt::Sent, Receipt::Failed, Receipt::Held, Receipt::Stored, Receipt::Delivered];
     check(&mut fixed, "Receipt", &receipts, |receipt| receipt as i64);
+    fixed.postcard::<Cut<'_>>("Cut");
     fixed.finish();
 }
