@@ -1,6 +1,6 @@
 //! Reads one node's output as it arrives: its views and its messages.
 
-use std::io::{BufRead as _, BufReader, Read};
+use std::io::{BufRead, BufReader, Read};
 use std::time::Instant;
 
 use super::checks::DeliveredMessage;
@@ -11,10 +11,11 @@ use super::witness::{Bye, Witness};
 use super::workload::read_text;
 
 /// Bytes read from a pipe at once.
-pub(crate) const BUFFER: usize = 64 * 1024;
+const BUFFER: usize = 64 * 1024;
 
 /// Reads until the output ends, or until something is wrong.
 pub(crate) fn listen(mut witness: Witness<'_>, output: impl Read) {
+    let output = BufReader::with_capacity(BUFFER, output);
     let result = match witness.run.via {
         Via::Mosquitto => mosquitto::read(&mut witness, output),
         _ => read(&mut witness, output),
@@ -22,8 +23,7 @@ pub(crate) fn listen(mut witness: Witness<'_>, output: impl Read) {
     witness.end(result);
 }
 
-fn read(witness: &mut Witness<'_>, output: impl Read) -> Result<Bye, String> {
-    let mut output = BufReader::with_capacity(BUFFER, output);
+fn read(witness: &mut Witness<'_>, mut output: impl BufRead) -> Result<Bye, String> {
     let (mut bytes, mut bye) = (Vec::new(), None);
     while output.read_until(b'\n', &mut bytes).is_ok_and(|length| length > 0) {
         let at = Instant::now();

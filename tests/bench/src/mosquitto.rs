@@ -1,7 +1,7 @@
 //! The members of a run as mosquitto's commands: `mosquitto_pub` reads a member's lines, and `mosquitto_sub` prints all.
 
 use std::fs;
-use std::io::{BufRead as _, BufReader, Read};
+use std::io::BufRead;
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::{ChildStdin, ChildStdout, Command, Stdio};
@@ -75,8 +75,7 @@ fn piped(program: &str) -> Command {
 }
 
 /// Reads a subscriber's lines until it is killed. Each has its topic, a space and its text.
-pub(crate) fn read(witness: &mut Witness<'_>, output: impl Read) -> Result<Bye, String> {
-    let mut output = BufReader::with_capacity(super::listener::BUFFER, output);
+pub(crate) fn read(witness: &mut Witness<'_>, mut output: impl BufRead) -> Result<Bye, String> {
     let (mut line, mut bye) = (String::new(), Bye::default());
     while output.read_line(&mut line).is_ok_and(|length| length > 0) {
         let at = Instant::now();
