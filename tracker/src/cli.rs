@@ -7,8 +7,8 @@ use std::time::Duration;
 use clap::{Args, Parser, Subcommand};
 use decury::base::duration::parse_duration;
 use decury::base::id::{BadName, UserName};
-use decury_cli::address::{is_address, look_up};
-use decury_cli::refused;
+use decury_platform::address::{is_address, look_up};
+use decury_platform::options::{self, Advice, refused};
 
 use crate::data::DataPlace;
 use crate::host::TrackerOptions;
@@ -227,14 +227,16 @@ const PORT: u16 = 7400;
 /// Default port of the metrics. It is the one that OpenTelemetry's exporters for Prometheus use.
 const METRICS_PORT: u16 = 9464;
 
+const ADVICE: &[Advice] = &[("--port", "the port goes in --listen IP:PORT")];
+
 impl Cli {
     /// Reads these arguments, and this process's environment and configuration file.
     ///
     /// Ends the process after `--help` and `--version` with exit code 0, and after an error with 2 and a
     /// line on stderr.
     pub fn read(arguments: Vec<std::ffi::OsString>) -> TrackerTask {
-        decury_cli::answer_short_help::<Cli>(&arguments, SHORT_HELP);
-        Cli::task(decury_cli::parse(arguments, CONFIG_FILE)).unwrap_or_else(|error| decury_cli::end(&error))
+        options::answer_short_help::<Cli>(&arguments, SHORT_HELP);
+        Cli::task(options::parse(arguments, CONFIG_FILE, ADVICE)).unwrap_or_else(|error| options::end(&error))
     }
 
     fn task(mut self) -> Result<TrackerTask, clap::Error> {
@@ -337,7 +339,7 @@ fn user_name(text: &str) -> Result<UserName, String> {
 }
 
 fn version() -> String {
-    decury_cli::version::describe(&[
+    decury_platform::version::describe(&[
         ("tracker protocol", crate::protocol::stream::VERSION.into()),
         ("tracker.db", crate::store::sqlite::FORMAT.number()),
         ("etcd keys", crate::store::etcd::ETCD_FORMAT.into()),

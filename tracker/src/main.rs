@@ -6,6 +6,6 @@
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> std::process::ExitCode {
-    decury_cli::version::set_commit(decury_commit::commit!());
-    decury_tracker::program::main(decury_cli::platform::arguments::of_this_process())
+    decury_platform::version::set_commit(decury_commit::commit!());
+    decury_tracker::program::main(decury_platform::arguments::of_this_process())
 }

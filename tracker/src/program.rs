@@ -5,8 +5,8 @@ use std::io::{self, BufWriter, Write as _};
 use std::net::SocketAddr;
 use std::process::ExitCode;
 
-use decury_cli::platform::signals::Signals;
 use decury_files::pipe;
+use decury_platform::signals::Signals;
 use serde_json::json;
 use thiserror::Error;
 

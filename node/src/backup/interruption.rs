@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::io::{self, Read, Write};
 
-use decury_cli::platform::signals::Signals;
+use decury_platform::signals::Signals;
 
 use super::BackupError;
 

@@ -18,11 +18,12 @@ use std::time::Duration;
 use clap::Parser;
 use decury::base::id::GroupName;
 use decury::order::Order;
-use decury_cli::given::GivenOption;
 use decury_engine::session::TrackerChoice;
 use decury_files::data_dir;
 use decury_model::DeviceCode;
 use decury_model::{Alerts, BadGroupTitle, FaultRule, HostName, Invitation, Program, Restored, Title};
+use decury_platform::options::given::GivenOption;
+use decury_platform::options::{self, Advice};
 use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 use decury_web::PublicUrl;
@@ -77,6 +78,11 @@ While it runs, each line goes to your group, unless it is a command:
 
 node --help has all options, and !help has all commands.
 ";
+
+const ADVICE: &[Advice] = &[
+    ("--port", "your own port goes in --bind IP:PORT, and a tracker's in --tracker HOST:PORT"),
+    ("--order", "each group has its own order, as in --join vote:total"),
+];
 
 const AFTER_HELP: &str = "\
 Examples:
@@ -179,7 +185,8 @@ pub struct NodeArgs {
     #[arg(long, env = "DECURY_DISCOVER")]
     pub discover: bool,
 
-    /// Do not look for others in the local network, and send no announcements there
+    /// Do not look for others in the local network, send no announcements there, and let peers introduce you only to the
+    /// members of your groups. Later starts forget this option
     #[arg(long, env = "DECURY_NO_DISCOVER", conflicts_with = "discover")]
     pub no_discover: bool,
 
@@ -374,22 +381,22 @@ impl NodeArgs {
     pub fn read(program: Program, arguments: Vec<OsString>) -> NodeArgs {
         let Parts { options, subcommand, start } = Parts::of(arguments);
         let summary = if program == Program::Decury { decury_args::SHORT_HELP } else { SHORT_HELP };
-        decury_cli::answer_short_help::<NodeArgs>(&options, summary);
+        options::answer_short_help::<NodeArgs>(&options, summary);
         if let Some(meant) = options.get(1).and_then(|word| task_args::meant_subcommand(word)) {
-            decury_cli::end(&decury_cli::refused(format!("there is no such command; did you mean {meant}?")));
+            options::end(&options::refused(format!("there is no such command; did you mean {meant}?")));
         }
         if task_args::has_text_with_hyphen(&subcommand) {
             let why =
                 "a text that begins with a hyphen needs -- before it, as in: send GROUP -- '-5 degrees'";
-            decury_cli::end(&decury_cli::refused(why));
+            options::end(&options::refused(why));
         }
         let mut arguments = values::with_whole_invitation(options);
         let device = values::take_device_code(&mut arguments);
         arguments.extend(subcommand);
         let (mut args, given): (NodeArgs, _) = match program {
-            Program::Node => decury_cli::parse_with_given(arguments, CONFIG_FILE),
+            Program::Node => options::parse_with_given(arguments, CONFIG_FILE, ADVICE),
             Program::Decury => {
-                let (args, given) = decury_cli::parse_with_given::<DecuryArgs>(arguments, CONFIG_FILE);
+                let (args, given) = options::parse_with_given::<DecuryArgs>(arguments, CONFIG_FILE, ADVICE);
                 (args.into(), given)
             }
         };

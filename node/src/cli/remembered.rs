@@ -10,7 +10,6 @@ use std::path::{Path, PathBuf};
 
 use data_encoding::HEXLOWER;
 use decury::base::id::UserName;
-use decury_cli::status::print_status;
 use decury_engine::store::STORE_FILE;
 use decury_engine::store::data_dir::{SETTINGS, default_path};
 use decury_files::data_dir::{DataError, is_memory};
@@ -18,6 +17,7 @@ use decury_files::platform::state_dir;
 use decury_files::private_file;
 use decury_files::small_text::{self, TextError, trim};
 use decury_model::{AlertRules, HostName, Program, TRACKER_PORT};
+use decury_platform::status::print_status;
 use decury_tracker::protocol::token::TrackerToken;
 use serde::{Deserialize, Serialize};
 
@@ -247,8 +247,10 @@ mod tests {
         let mut discovers = |program, option: Option<&str>| {
             let arguments = ["program"].into_iter().chain(option).map(Into::into).collect();
             let mut args: NodeArgs = match program {
-                Program::Decury => decury_cli::parse_from::<DecuryArgs>(arguments, None).unwrap().into(),
-                Program::Node => decury_cli::parse_from(arguments, None).unwrap(),
+                Program::Decury => {
+                    decury_platform::options::parse_from::<DecuryArgs>(arguments, None).unwrap().into()
+                }
+                Program::Node => decury_platform::options::parse_from(arguments, None).unwrap(),
             };
             settings.exchange(&mut args);
             args.discover

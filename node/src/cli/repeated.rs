@@ -9,10 +9,11 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use decury::base::id::UserName;
-use decury_cli::given::{GivenOption, argument};
-use decury_cli::platform::arguments::pass_privately;
-use decury_cli::platform::program::{self, ProgramError};
+use decury_desktop::program::{self, ProgramError};
 use decury_files::pipe;
+use decury_platform::arguments::pass_privately;
+use decury_platform::options;
+use decury_platform::options::given::{GivenOption, argument};
 use thiserror::Error;
 
 use super::{CONFIG_FILE, NodeArgs, PAGE_AT};
@@ -132,5 +133,5 @@ fn is_readable_once(path: &Path) -> bool {
 /// Returns the default configuration file if a shell's variable has moved it. launchd knows no such variables.
 fn file_unknown_at_login() -> Option<PathBuf> {
     let is_moved = cfg!(target_os = "macos") && std::env::var_os("XDG_CONFIG_HOME").is_some();
-    decury_cli::default_file(CONFIG_FILE).filter(|file| is_moved && file.is_file())
+    options::default_file(CONFIG_FILE).filter(|file| is_moved && file.is_file())
 }

@@ -7,9 +7,10 @@ use std::time::Duration;
 use clap::builder::TypedValueParser;
 use decury::base::address::canonical;
 use decury::base::duration::parse_duration;
-use decury_cli::address::{is_address, look_up, split};
 use decury_model::DeviceCode;
 use decury_model::{BadInvitation, HostName, Invitation, TRACKER_PORT};
+use decury_platform::address::{is_address, look_up, split};
+use decury_platform::options;
 use decury_tracker::protocol::token::{EmptyToken, TrackerToken};
 
 /// The range of accepted suspicion times.
@@ -42,10 +43,10 @@ impl TypedValueParser for InvitationParser {
                 BadInvitation::Other if is_word => {
                     "your name goes in --name; to join a group, use --join GROUP, or give an invitation (decury:...)"
                 }
-                _ if is_word => return decury_cli::refused(format_args!("unexpected argument '{text}': {bad}")),
-                _ => return decury_cli::refused(bad),
+                _ if is_word => return options::refused(format_args!("unexpected argument '{text}': {bad}")),
+                _ => return options::refused(bad),
             };
-            decury_cli::refused(format_args!("unexpected argument '{text}': {advice}"))
+            options::refused(format_args!("unexpected argument '{text}': {advice}"))
         })
     }
 }
@@ -64,7 +65,7 @@ impl<P: TypedValueParser> TypedValueParser for NoInvitation<P> {
         value: &OsStr,
     ) -> Result<P::Value, clap::Error> {
         self.0.parse_ref(command, option, value).map_err(|error| match option.and_then(clap::Arg::get_long) {
-            Some(option) if begins_invitation(value) => decury_cli::refused(format_args!(
+            Some(option) if begins_invitation(value) => options::refused(format_args!(
                 "this looks like an invitation; give it without --{option}, as in {} 'decury:...'",
                 command.get_name()
             )),

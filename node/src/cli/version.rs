@@ -6,7 +6,7 @@ use decury_model::INVITATION_VERSION;
 use crate::identity;
 
 pub(crate) fn describe() -> String {
-    decury_cli::version::describe(&[
+    decury_platform::version::describe(&[
         ("datagrams", decury::wire::VERSION.into()),
         ("tracker protocol", decury_tracker::protocol::stream::VERSION.into()),
         ("invitation", INVITATION_VERSION.into()),

@@ -10,7 +10,6 @@ use clap::Subcommand;
 use decury::base::id::UserName;
 use decury::identity::UserSecret;
 use decury::io::{NoEntropy, random_bytes};
-use decury_cli::status::print_status;
 use decury_engine::store::data_dir::lasting_path;
 use decury_engine::store::snapshot::{self, SnapshotError};
 use decury_engine::store::{STORE_FILE, exchange_user};
@@ -18,6 +17,7 @@ use decury_files::data_dir::{self, DataDir, DataError};
 use decury_files::database::DatabaseError;
 use decury_files::small_text::{self, TextError};
 use decury_files::{pipe, private_file};
+use decury_platform::status::print_status;
 use thiserror::Error;
 
 use file::{BadIdentityFile, IdentityFile, SealedIdentity};

@@ -5,9 +5,9 @@ use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use decury_cli::platform::terminal::Settings;
 use decury_files::pipe;
 use decury_files::small_text::{self, BOM, TextError, trim};
+use decury_platform::terminal::Settings;
 use thiserror::Error;
 use unicode_normalization::UnicodeNormalization as _;
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use decury::io::random_u64;
-use decury_cli::platform::local_socket::{self, Listener, Stream};
+use decury_desktop::local_socket::{self, Listener, Stream};
 use decury_files::private_file;
 
 /// The data directory may be one with other files, and few of those begin with `%`.

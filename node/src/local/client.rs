@@ -6,11 +6,11 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use decury_cli::platform::daemon::{self, Force};
-use decury_cli::platform::local_socket::{Stream, set_read_timeout};
-use decury_cli::platform::terminal;
+use decury_desktop::daemon::{self, Force};
+use decury_desktop::local_socket::{Stream, set_read_timeout};
 use decury_files::data_dir::{self, DataError};
 use decury_files::owner::ForeignOwner;
+use decury_platform::terminal;
 use thiserror::Error;
 
 use super::address::{self, PROCESS_FILE};

@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use crossbeam_channel::{Receiver, Sender, at, never, select_biased};
 use decury::io::Waker;
-use decury_cli::platform::local_socket::Stream;
+use decury_desktop::local_socket::Stream;
 use decury_files::typed_path;
 use decury_model::base::line_number::LineNumber;
 use decury_model::input;

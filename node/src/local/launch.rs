@@ -9,10 +9,10 @@ use std::io::{self, BufRead as _, BufReader};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use decury_cli::platform::{daemon, desktop};
-use decury_cli::status::{self, STARTED};
+use decury_desktop::{daemon, notification};
 use decury_files::data_dir::DataError;
 use decury_files::{pipe, private_file};
+use decury_platform::status::{self, STARTED};
 
 use super::client::{Client, ClientError, call};
 use super::frames::Call;
@@ -130,7 +130,7 @@ fn start(directory: &Path, launch: &mut Launch) -> io::Result<(String, bool)> {
 
 fn tell_of_slow_start(is_unread: bool) {
     status::print_status(SLOW_START);
-    if is_unread && let Err(error) = desktop::notify("Decury is starting", SLOW_START, None) {
+    if is_unread && let Err(error) = notification::notify("Decury is starting", SLOW_START, None) {
         log::info!("cannot show the slow start on the desktop: {error}");
     }
 }

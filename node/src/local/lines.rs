@@ -10,10 +10,10 @@ use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
 use decury::base::id::MessageId;
-use decury_cli::platform::local_socket::Stream;
-use decury_cli::status::print_status;
+use decury_desktop::local_socket::Stream;
 use decury_model::input::line_reader::{InputText, LineReader};
 use decury_model::{Command, input, without_styles};
+use decury_platform::status::print_status;
 
 use super::client::{self, Client, ClientError};
 use super::frames::{self, Call, Exit, Input, LINES_AHEAD, REFUSED, Reply, Resumption, Task};

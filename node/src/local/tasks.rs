@@ -7,9 +7,9 @@ use std::thread;
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
-use decury_cli::platform::allow_descriptors;
-use decury_cli::platform::local_socket::{Listener, Stream};
+use decury_desktop::local_socket::{Listener, Stream};
 use decury_model::base::line_number::LOCAL_CLIENTS;
+use decury_platform::allow_descriptors;
 
 use super::connection::{Arrival, Ask, Connection, News, Node, Purpose, Stop};
 use super::frames::{self, Call, Exit, Input, REFUSED, Reply, Task};

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::thread;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
-use decury_cli::platform::local_socket::Stream;
-use decury_cli::platform::signals::Signals;
-use decury_cli::platform::terminal;
+use decury_desktop::local_socket::Stream;
+use decury_platform::signals::Signals;
+use decury_platform::terminal;
 use decury_terminal::tui::display::{self, Display};
 use decury_terminal::tui::threads::{READ_BYTES, STOPS_WITHIN};
 

@@ -3,8 +3,8 @@
 use std::time::SystemTime;
 
 use decury::io::random_u64;
-use decury_cli::platform::browser::{self, BrowserError};
-use decury_cli::status::print_status;
+use decury_desktop::browser::{self, BrowserError};
+use decury_platform::status::print_status;
 use decury_web::with_ticket;
 
 /// Opens an address that has been printed already. Returns what a user who has not seen that must be told.

@@ -5,15 +5,16 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
 use decury::base::id::UserName;
-use decury_cli::platform::program::{self, ProgramError};
-use decury_cli::platform::{desktop, is_stderr_pipe, terminal};
-use decury_cli::status::print_status;
+use decury_desktop::notification;
+use decury_desktop::program::{self, ProgramError};
 use decury_engine::store::STORE_FILE;
 use decury_engine::store::data_dir::lasting_path;
 use decury_files::data_dir::{DataError, is_memory};
 use decury_files::{pipe, small_text};
 use decury_model::Program;
 use decury_model::people::screen_names::is_hashed_login;
+use decury_platform::status::print_status;
+use decury_platform::{is_stderr_pipe, terminal};
 use decury_terminal::tui::display;
 use decury_web::CERTIFICATE_FILE_MAX;
 use thiserror::Error;
@@ -26,7 +27,7 @@ use crate::identity::pass_phrase;
 use crate::local::client::{self, ClientError, Exit, NOT_YET, REFUSED};
 use crate::local::launch::{self, Launch};
 use crate::local::{Call, Task, send_lines};
-use decury_cli::platform::arguments::pass_privately;
+use decury_platform::arguments::pass_privately;
 
 /// The options that have an effect while the node runs already.
 const LATE_OPTIONS: [&str; 7] = ["--name", "--data", "--config", "--join", "--ui", "--web", "--stay"];
@@ -96,7 +97,7 @@ fn is_unread(args: &NodeArgs) -> bool {
 /// Repeats a failure of such a command in a notification.
 fn show_on_desktop(args: &NodeArgs, title: &str, body: &str) {
     if is_unread(args)
-        && let Err(error) = desktop::notify(title, body, None)
+        && let Err(error) = notification::notify(title, body, None)
     {
         log::info!("cannot show the failure on the desktop: {error}");
     }
@@ -359,7 +360,7 @@ fn call(args: &NodeArgs, task: Task) -> Call {
         task,
         directory,
         joins: if is_query { Vec::new() } else { joins.collect() },
-        desktop: desktop::session(),
+        desktop: notification::session(),
     }
 }
 

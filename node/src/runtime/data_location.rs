@@ -4,7 +4,7 @@ use std::fs::{File, Metadata};
 use std::path::{Path, PathBuf};
 
 use decury::base::id::UserName;
-use decury_cli::platform::daemon;
+use decury_desktop::daemon;
 use decury_engine::session::FileFolders;
 use decury_engine::store::STORE_FILE;
 use decury_engine::store::data_dir::{FILE_CACHE, default_path};

@@ -8,8 +8,6 @@ use std::sync::Arc;
 
 use decury::base::id::GroupName;
 use decury::io::Driver;
-use decury_cli::platform::terminal;
-use decury_cli::status::{self, print_status};
 use decury_engine::session::Session;
 use decury_engine::store::Store;
 use decury_files::download_dir;
@@ -18,6 +16,8 @@ use decury_model::FrontEnd;
 use decury_model::json_mode::JsonMode;
 use decury_model::records::journal_record::HistoryQuery;
 use decury_model::{Chat, HistoryPart, Program, Restored, SessionEvent};
+use decury_platform::status::{self, print_status};
+use decury_platform::terminal;
 use decury_terminal::line_editor::editor::LineEditor;
 use decury_terminal::line_editor::line_history::LineHistory;
 use decury_terminal::line_editor::screen::{Caller, Screen, ScreenWriter};

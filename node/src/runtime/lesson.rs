@@ -3,8 +3,8 @@
 use std::net::Ipv4Addr;
 
 use decury::io::Driver;
-use decury_cli::platform::signals::Signals;
-use decury_cli::status::print_status;
+use decury_platform::signals::Signals;
+use decury_platform::status::print_status;
 use decury_tracker::tcp::Streams;
 use decury_web::lesson;
 

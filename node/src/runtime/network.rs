@@ -8,9 +8,9 @@ use decury::base::address::Addresses;
 use decury::base::time::Instant;
 use decury::io::{Driver, LocalNetwork, Resolver, dialable, is_own};
 use decury::machine::Wakeup;
-use decury_cli::status::print_status;
 use decury_engine::session::Session;
 use decury_model::Program;
+use decury_platform::status::print_status;
 use mio::Token;
 
 use super::error::RunError;

@@ -5,12 +5,12 @@ use std::path::Path;
 
 use decury::identity::UserSecret;
 use decury::io::{Driver, dialable, random_bytes};
-use decury_cli::status::print_status;
 use decury_engine::session::{KeyRequest, KeyRequestStep};
 use decury_engine::store::{STORE_FILE, discard_user};
 use decury_model::DeviceCode;
 use decury_model::payload::device::Welcome;
 use decury_model::{HostName, Program, TRACKER_PORT};
+use decury_platform::status::print_status;
 use decury_tracker::protocol::token::TrackerToken;
 
 use super::error::RunError;

@@ -4,7 +4,7 @@ use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use crossbeam_channel::{Sender, bounded};
-use decury_cli::platform::desktop;
+use decury_desktop::notification;
 
 /// The number of notifications that wait for the desktop.
 const WAITING_MAX: usize = 16;
@@ -34,7 +34,7 @@ impl Notifier {
         // Each one is tried anew: the user may have logged in again.
         let show = move || {
             for Waiting { title, body, session } in waiting {
-                let shown = desktop::notify(&title, &body, session.as_deref());
+                let shown = notification::notify(&title, &body, session.as_deref());
                 let why = shown.err().map(|error| format!("the last notification was not shown: {error}"));
                 if let Some(why) = &why {
                     log::info!("{why}");

@@ -7,9 +7,9 @@
 use std::net::{Ipv4Addr, SocketAddr};
 
 use decury::base::address::canonical;
-use decury_cli::status::print_status;
 use decury_engine::session::TrackerChoice;
 use decury_model::{HostName, Notice, Restored, SessionEvent, TRACKER_PORT};
+use decury_platform::status::print_status;
 use decury_tracker::data::DataPlace;
 use decury_tracker::host::{Hosted, StartError, TrackerOptions};
 use decury_tracker::protocol::tracker_key::TrackerKey;

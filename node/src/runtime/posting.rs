@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use crossbeam_channel::{RecvTimeoutError, bounded};
 use decury::base::limits::MESSAGE_MAX;
-use decury_cli::status::print_status;
 use decury_engine::user_files::PipedFile;
 use decury_files::owner;
 use decury_files::pipe;
 use decury_files::small_text::{self, BOM, TextError};
 use decury_model::UPLOADS;
 use decury_model::without_styles;
+use decury_platform::status::print_status;
 use thiserror::Error;
 
 /// The most input to read: the longest message in UTF-16 with a carriage return in each line, and as much for colours.

@@ -4,12 +4,11 @@ use std::io::{self, IsTerminal as _, Write as _};
 use std::process::ExitCode;
 
 use decury::base::id::UserName;
-use decury_cli::platform;
-use decury_cli::status::{StatusLog, hide_secrets, print_status};
 use decury_engine::store::data_dir;
 use decury_files::data_dir::is_memory;
 use decury_files::pipe;
 use decury_model::Program;
+use decury_platform::status::{StatusLog, hide_secrets, print_status};
 use env_logger::Target;
 use log::LevelFilter;
 
@@ -25,13 +24,14 @@ const USAGE: u8 = 2;
 
 /// Runs a program with this process's arguments.
 pub fn main(program: Program) -> ExitCode {
-    let mut arguments = platform::arguments::of_this_process();
-    platform::program::note_path();
+    let mut arguments = decury_platform::arguments::of_this_process();
+    decury_desktop::program::note_path();
     if program == Program::Decury && arguments.get(1).is_some_and(|first| first == "tracker") {
         arguments.remove(0);
         return decury_tracker::program::main(arguments);
     }
-    if program == Program::Decury && arguments.len() == 1 && platform::terminal::is_started_by_click() {
+    if program == Program::Decury && arguments.len() == 1 && decury_platform::terminal::is_started_by_click()
+    {
         arguments.push("open".into());
     }
     // A client puts this option first.
@@ -82,7 +82,7 @@ pub fn main(program: Program) -> ExitCode {
     }
     // Only with a data directory can `decury --web` find the page of a service.
     let is_page_found = program == Program::Decury && !args.data.as_deref().is_some_and(is_memory);
-    if is_page_found && (platform::is_stderr_journal() || args.background.is_some()) {
+    if is_page_found && (decury_platform::is_stderr_journal() || args.background.is_some()) {
         hide_secrets();
     }
     if args.background == Some(Background::Welcome) {
@@ -189,7 +189,7 @@ fn name(args: &NodeArgs) -> Option<OwnName> {
         None | Some(NodeCommand::Identity { .. } | NodeCommand::Task(TaskCommand::Start))
     );
     let ask = || {
-        let login = platform::login_name().filter(|_| args.program == Program::Decury);
+        let login = decury_platform::login_name().filter(|_| args.program == Program::Decury);
         let proposal = login.and_then(|login| UserName::unmarked_from(&login).ok());
         ask_name(&mut io::stdin().lock(), &mut io::stderr(), proposal).ok().flatten()
     };

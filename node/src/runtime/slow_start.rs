@@ -5,7 +5,7 @@ use std::thread;
 use std::time::Duration;
 
 use crossbeam_channel::{RecvTimeoutError, Sender, bounded};
-use decury_cli::status::print_status;
+use decury_platform::status::print_status;
 
 use crate::local::launch::SLOW_START;
 

@@ -8,9 +8,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 use decury::base::id::UserName;
 use decury::identity::{UserKey, UserSecret};
 use decury::io::{Driver, random_bytes};
-use decury_cli::platform::signals::Signals;
-use decury_cli::platform::{is_stderr_journal, terminal};
-use decury_cli::status::print_status;
 use decury_engine::session::Session;
 use decury_engine::store::data_dir::check_parts;
 use decury_engine::store::{HistoryLimit, STORE_FILE, Store};
@@ -19,6 +16,9 @@ use decury_files::data_dir::DataError;
 use decury_model::{
     AlertRules, Alerts, Argument as _, Command, Invitation, PeopleCommand, Program, Restored,
 };
+use decury_platform::signals::Signals;
+use decury_platform::status::print_status;
+use decury_platform::{is_stderr_journal, terminal};
 use decury_tracker::tcp::Streams;
 use decury_web::{Certificate, Guest, Guests, PagePlace, Pages, forget_browsers};
 

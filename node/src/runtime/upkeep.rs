@@ -12,9 +12,8 @@ use std::thread::JoinHandle;
 use crossbeam_channel::{Receiver, unbounded};
 use decury::base::id::UserName;
 use decury::io::Waker;
-use decury_cli::autostart::Autostart;
-use decury_cli::platform::daemon;
-use decury_cli::status::print_status;
+use decury_desktop::autostart::Autostart;
+use decury_desktop::daemon;
 use decury_files::data_dir::DataDir;
 use decury_model::UPLOADS;
 use decury_model::payload::device::Welcome;
@@ -22,6 +21,7 @@ use decury_model::{
     Argument, DeviceCode, ErrorCode, PassPhrase, Program, Sentence, SessionEvent, Upkeep, UpkeepNotice,
     sentence,
 };
+use decury_platform::status::print_status;
 use decury_tracker::protocol::token::TrackerToken;
 use thiserror::Error;
 

@@ -10,13 +10,13 @@ use crossbeam_channel::{Receiver, unbounded};
 use decury::base::id::UserName;
 use decury::io::{Driver, Waker, random_bytes};
 use decury::machine::Wakeup;
-use decury_cli::platform::daemon;
-use decury_cli::status;
+use decury_desktop::daemon;
 use decury_engine::store::data_dir::default_path;
 use decury_files::data_dir::{self, DataDir};
 use decury_files::private_file;
 use decury_model::payload::device::Welcome;
 use decury_model::{AlertRules, Alerts, Argument, DeviceCode, Sentence};
+use decury_platform::status;
 use decury_tracker::tcp::Streams;
 use decury_web::welcome::{Asker, Beginning, FailedStart, WelcomeServer};
 

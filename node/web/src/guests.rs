@@ -11,10 +11,10 @@ use std::time::Duration;
 use decury::base::id::UserName;
 use decury::base::time::Instant;
 use decury::io::{Driver, random_u64};
-use decury_cli::status::print_status;
 use decury_files::{private_file, small_text};
 use decury_model::InputLine;
 use decury_model::base::wake::LoopWaker;
+use decury_platform::status::print_status;
 
 use super::connector::{self, Connector, Port};
 use super::reception::Register;

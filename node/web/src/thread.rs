@@ -10,10 +10,10 @@ use std::time::Duration;
 use decury::base::time::Instant;
 use decury::io::{Driver, is_own};
 use decury::machine::Wakeup;
-use decury_cli::status::print_status;
 use decury_files::download_dir;
 use decury_model::base::wake::LoopWaker;
 use decury_model::{DoorRequest, ErrorCode, PeopleNotice, sentence};
+use decury_platform::status::print_status;
 use decury_tracker::tcp::Streams;
 
 use super::browsers::{KnownBrowsers, forget_browsers};

@@ -7,7 +7,7 @@ use std::process::Command;
 use crate::rust;
 
 /// The directories with crates.
-const CRATES: [&str; 7] = ["common", "cli", "node", "playground", "tracker", "tests", "xtask"];
+const CRATES: [&str; 7] = ["common", "node", "platform", "playground", "tracker", "tests", "xtask"];
 
 /// The directories with state machines.
 const ENGINES: [&str; 6] = [

@@ -88,7 +88,7 @@ impl Acceptor {
 #[cfg(feature = "io")]
 pub fn allow_descriptors(accepted_max: usize) {
     let needed = super::limits::OTHER_DESCRIPTORS.saturating_add(accepted_max as u64);
-    if let Some(limit) = decury_cli::platform::allow_descriptors(needed) {
+    if let Some(limit) = decury_platform::allow_descriptors(needed) {
         log::warn!(
             "the system allows this process {limit} open files, but {accepted_max} connections need {needed}"
         );

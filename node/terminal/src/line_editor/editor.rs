@@ -9,9 +9,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use decury::io::SystemClock;
-use decury_cli::platform::{signals, terminal};
 use decury_model::input::suggest::{advice, meant};
 use decury_model::{Change, Chat, Command, ErrorCode, InputLine, PeopleCommand, Response, Sentence};
+use decury_platform::{signals, terminal};
 use rustyline::completion::Completer;
 use rustyline::config::{BellStyle, Builder, ColorMode, CompletionType};
 use rustyline::error::ReadlineError;

@@ -10,7 +10,7 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use decury_cli::platform::terminal::{self, Stdout};
+use decury_platform::terminal::{self, Stdout};
 use rustyline::ExternalPrinter;
 
 use super::terminal_modes::Modes;

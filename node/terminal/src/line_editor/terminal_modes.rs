@@ -4,7 +4,7 @@ use std::io::{self, Write as _};
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
-use decury_cli::platform::terminal::{self, Settings};
+use decury_platform::terminal::{self, Settings};
 
 /// Makes the terminal mark pasted text.
 const PASTE_MARKS_ON: &[u8] = b"\x1b[?2004h";

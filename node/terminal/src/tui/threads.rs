@@ -10,10 +10,10 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded, never, select_biased, unbounded};
 use decury::base::time;
 use decury::io::{SystemClock, Waker};
-use decury_cli::platform::{signals, terminal};
 use decury_model::FrontEnd;
 use decury_model::timeline::{Request, Update};
 use decury_model::{Sentence, SessionEvent};
+use decury_platform::{signals, terminal};
 use termina::Event;
 
 use super::display::{self, Display};

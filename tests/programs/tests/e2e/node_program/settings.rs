@@ -145,8 +145,8 @@ fn only_the_owner_can_read_the_data_also_in_a_directory_that_existed() {
 fn options_of(is_decury: bool, arguments: &[&str], file: Option<PathBuf>) -> NodeArgs {
     let arguments = ["program"].iter().chain(arguments).map(Into::into).collect();
     match is_decury {
-        true => decury_cli::parse_from::<DecuryArgs>(arguments, file).unwrap().into(),
-        false => decury_cli::parse_from(arguments, file).unwrap(),
+        true => decury_platform::options::parse_from::<DecuryArgs>(arguments, file).unwrap().into(),
+        false => decury_platform::options::parse_from(arguments, file).unwrap(),
     }
 }
 

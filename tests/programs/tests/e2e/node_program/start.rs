@@ -35,7 +35,9 @@ fn invalid_arguments_exit_with_code_2_and_a_reason() {
         (&["ann"], "your name goes in --name"),
         (&["127.0.0.1"], "your own in --bind"),
         (&["127.0.0.1:7400"], "goes in --tracker"),
-        (&["--port", "5000"], "unexpected argument '--port' found (see --help)"),
+        (&["--port", "5000"], "--bind IP:PORT"),
+        (&["--order=total"], "--join vote:total"),
+        (&["--colour"], "unexpected argument '--colour' found"),
         (&["--name", "ann", "--fault", "loss=2"], "a fraction from 0 to 1"),
     ] {
         let (code, stderr) = outcome(arguments);

@@ -1,4 +1,4 @@
-//! The things that both programs need to start: options, lines for the user, and the [`platform`].
+//! A program's options, from its command line, its environment and its configuration file.
 //!
 //! Each option is defined once, for clap. Its variable and its setting in the [`file`](mod@file) become further arguments,
 //! unless a more specific source names the option or one that excludes it (`arg_conflicts`). The order is: the command
@@ -7,17 +7,12 @@
 //! clap cannot merge the sources itself. Its `env` neither cleans a value nor names the variable in an error, its
 //! `overrides_with` ignores variables, and its `requires` ignores defaults.
 
-pub mod address;
 mod arg_conflicts;
-pub mod autostart;
 pub mod file;
 pub mod given;
-pub mod platform;
 mod setting;
-pub mod status;
 mod switch;
 mod variable;
-pub mod version;
 
 use std::any::TypeId;
 use std::ffi::OsString;
@@ -26,23 +21,27 @@ use std::io::{self, Write as _};
 use std::path::PathBuf;
 
 use clap::builder::{OsStringValueParser, Resettable, TypedValueParser as _};
-use clap::error::ErrorKind;
+use clap::error::{ContextKind, ErrorKind};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command, Parser};
 use decury_files::typed_path;
 
+use crate::harmless;
 use given::GivenOption;
 use setting::{OptionSource, Setting, Value};
 
 /// The option that names the configuration file. A program that supports one defines it as an `Option<PathBuf>`.
 const CONFIG: &str = "config";
 
+/// An option that people try, although the program lacks it, and the advice that they get.
+pub type Advice = (&'static str, &'static str);
+
 /// Parses these arguments, which begin with the program's name, and this process's environment and configuration file.
 ///
 /// `name` is the name of the default file, in the directory `decury` where XDG keeps configuration. After `--help`
 /// and `--version` the process ends with code 0. If an input is invalid, it ends with code 2 and a line on stderr.
-pub fn parse<P: Parser>(arguments: Vec<OsString>, name: &str) -> P {
-    parse_with_given(arguments, name).0
+pub fn parse<P: Parser>(arguments: Vec<OsString>, name: &str, advice: &[Advice]) -> P {
+    parse_with_given(arguments, name, advice).0
 }
 
 /// Prints this summary and ends the process, if `-h` stands before any command that has a help of its own.
@@ -57,8 +56,23 @@ pub fn answer_short_help<P: Parser>(arguments: &[OsString], summary: &str) {
 }
 
 /// Like [`parse`], and also returns the options with which to start the program again.
-pub fn parse_with_given<P: Parser>(arguments: Vec<OsString>, name: &str) -> (P, Vec<GivenOption>) {
-    resolve(arguments, default_file(name)).unwrap_or_else(|error| end(&error))
+pub fn parse_with_given<P: Parser>(
+    arguments: Vec<OsString>,
+    name: &str,
+    advice: &[Advice],
+) -> (P, Vec<GivenOption>) {
+    resolve(arguments, default_file(name)).unwrap_or_else(|error| end(&with_advice(error, advice)))
+}
+
+fn with_advice(error: clap::Error, advice: &[Advice]) -> clap::Error {
+    if error.kind() != ErrorKind::UnknownArgument {
+        return error;
+    }
+    let typed = error.get(ContextKind::InvalidArg).map(ToString::to_string);
+    match advice.iter().find(|(option, _)| typed.as_deref() == Some(option)) {
+        Some((option, advice)) => refused(format_args!("unexpected argument '{option}': {advice}")),
+        None => error,
+    }
 }
 
 /// Like [`parse`], but returns errors.
@@ -171,11 +185,6 @@ fn one_line(error: &clap::Error) -> String {
     let parts =
         parts.take_while(|part| !part.starts_with("Usage:") && !part.starts_with("For more information"));
     format!("{} (see --help)", harmless(&parts.collect::<Vec<_>>().join("; ").replace(":;", ":")))
-}
-
-/// Makes a user's words safe to print on a terminal.
-fn harmless(text: &str) -> String {
-    text.replace('\r', "\\r").replace(char::is_control, "\u{fffd}")
 }
 
 /// Returns the default path of a program's configuration file; `None` if there is no home directory.

@@ -103,7 +103,7 @@ impl Setting<'_> {
     pub(crate) fn refuse(&self, why: &str) -> clap::Error {
         const SHOWN: usize = 400;
         let why: String = crate::harmless(why.trim_end()).chars().take(SHOWN).collect();
-        crate::refused(match &self.source {
+        super::refused(match &self.source {
             OptionSource::Variable if !why.starts_with(&self.name()) => format!("{}: {why}", self.name()),
             OptionSource::File(path, line) => format!("{}:{line}: {why}", path.display()),
             OptionSource::CommandLine | OptionSource::Variable => why,
@@ -125,7 +125,7 @@ pub(crate) fn find<'a>(command: &'a Command, key: &str) -> Option<&'a Arg> {
 
 /// Splits a list, as in `a, b,`, and removes the blanks around each item. Those of paths and passwords may be meant.
 fn items<'a>(option: &Arg, text: &'a OsStr) -> Vec<&'a OsStr> {
-    let Some(text) = text.to_str().filter(|_| !crate::is_path(option) && !option.is_hide_env_values_set())
+    let Some(text) = text.to_str().filter(|_| !super::is_path(option) && !option.is_hide_env_values_set())
     else {
         return vec![text];
     };

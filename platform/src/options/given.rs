@@ -7,8 +7,8 @@ use std::path::PathBuf;
 
 use clap::ArgMatches;
 
-pub use crate::setting::argument;
-use crate::setting::{OptionSource, Setting};
+pub use super::setting::argument;
+use super::setting::{OptionSource, Setting};
 
 /// One option that has taken effect.
 #[derive(Clone, Debug)]
@@ -39,7 +39,7 @@ impl GivenOption {
             vec!["off".into()]
         } else if !option.get_action().takes_values() {
             Vec::new()
-        } else if crate::is_path(option) {
+        } else if super::is_path(option) {
             parsed.get_many::<PathBuf>(id)?.map(|path| decury_files::pipe::absolute(path).into()).collect()
         } else {
             parsed.get_raw(id)?.map(OsStr::to_owned).collect()

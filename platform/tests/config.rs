@@ -58,7 +58,7 @@ impl ConfigDir {
 
 fn parse(arguments: &[&str], default: Option<&Path>) -> Result<TestArgs, String> {
     let arguments = std::iter::once(&"probe").chain(arguments).map(OsString::from).collect();
-    decury_cli::parse_from(arguments, default.map(Path::to_owned)).map_err(|error| {
+    decury_platform::options::parse_from(arguments, default.map(Path::to_owned)).map_err(|error| {
         assert_eq!(error.exit_code(), 2);
         error.to_string()
     })
@@ -245,7 +245,8 @@ fn a_switch_that_is_off_excludes_nothing() {
 fn a_broken_file_does_not_hide_the_help() {
     let scratch = ConfigDir::new();
     let arguments = ["probe", "--help"].map(OsString::from).to_vec();
-    let help = decury_cli::parse_from::<TestArgs>(arguments, Some(scratch.file("port ="))).unwrap_err();
+    let help = decury_platform::options::parse_from::<TestArgs>(arguments, Some(scratch.file("port =")))
+        .unwrap_err();
     assert_eq!(help.exit_code(), 0);
     assert!(help.to_string().contains("DECURY_CLI_TEST_NAME"), "{help}");
 }

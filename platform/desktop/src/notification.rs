@@ -26,7 +26,7 @@ fn run(script: &mut std::process::Command, title: &str, body: &str) -> Result<()
     }
     let said = String::from_utf8_lossy(&output.stderr);
     let last = said.lines().rfind(|line| !line.trim().is_empty());
-    Err(NotifyError(last.map_or_else(|| output.status.to_string(), crate::harmless)))
+    Err(NotifyError(last.map_or_else(|| output.status.to_string(), decury_platform::harmless)))
 }
 
 #[cfg(all(unix, not(target_os = "macos")))]
@@ -60,7 +60,7 @@ mod system {
         for bus in buses {
             match zbus::block_on(notify_on(&bus, title, body)) {
                 Ok(()) => return Ok(()),
-                Err(error) => why = crate::harmless(&error.to_string()),
+                Err(error) => why = decury_platform::harmless(&error.to_string()),
             }
         }
         Err(NotifyError(why))

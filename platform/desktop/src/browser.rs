@@ -85,7 +85,7 @@ fn chosen_commands(browser: &str, url: &str) -> Vec<Command> {
 }
 
 fn launch(mut command: Command) -> Result<(), BrowserError> {
-    let program = crate::harmless(&command.get_program().to_string_lossy());
+    let program = decury_platform::harmless(&command.get_program().to_string_lossy());
     // Ctrl-C in this terminal must not end the browser.
     #[cfg(unix)]
     std::os::unix::process::CommandExt::process_group(&mut command, 0);

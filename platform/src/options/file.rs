@@ -12,8 +12,9 @@ use decury_files::small_text::{self, TextError};
 use thiserror::Error;
 use toml::de::{DeTable, DeValue};
 
-use crate::setting::{OptionSource, Setting, Value, find};
-use crate::{CONFIG, harmless, switch};
+use super::setting::{OptionSource, Setting, Value, find};
+use super::{CONFIG, switch};
+use crate::harmless;
 
 /// Largest size of a file in bytes, far more than all options need.
 const FILE_MAX: u64 = 64 * 1024;

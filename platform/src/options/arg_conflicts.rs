@@ -6,7 +6,7 @@ use std::mem::discriminant;
 
 use clap::Command;
 
-use crate::setting::Setting;
+use super::setting::Setting;
 
 /// Returns the settings that count. `settings` begin with the most specific source.
 pub(crate) fn winners<'a>(

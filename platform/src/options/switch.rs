@@ -6,7 +6,7 @@ use clap::builder::{BoolishValueParser, TypedValueParser as _};
 use clap::{Arg, Command};
 use decury_files::small_text::trim;
 
-use crate::setting::{OptionSource, Setting, Value, find};
+use super::setting::{OptionSource, Setting, Value, find};
 
 /// Returns whether a word turns an option on or off, or `None` if it is a value.
 pub(crate) fn position(option: &Arg, word: &str) -> Option<bool> {

@@ -1,12 +1,14 @@
 //! Starts a command when the user logs in, through a file in the folder that each system has for that.
 
+mod system;
+
 use std::ffi::OsString;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use decury_files::{private_file, small_text};
 
-use crate::platform::{autostart as system, program};
+use crate::program;
 
 /// The largest file that is read, in bytes.
 const FILE_MAX: u64 = 64 * 1024;

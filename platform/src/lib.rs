@@ -1,14 +1,19 @@
-//! Everything that the programs do differently on Linux, macOS and Windows.
+//! What both programs need from the system that they run on: their options, signals, the terminal, and lines for the user.
+//!
+//! The crates in `files/` and `desktop/` have the rest of what differs between Linux, macOS and Windows.
 
+pub mod address;
 pub mod arguments;
-pub(crate) mod autostart;
-pub mod browser;
-pub mod daemon;
-pub mod desktop;
-pub mod local_socket;
-pub mod program;
+pub mod options;
 pub mod signals;
+pub mod status;
 pub mod terminal;
+pub mod version;
+
+/// Makes a user's words safe to print on a terminal.
+pub fn harmless(text: &str) -> String {
+    text.replace('\r', "\\r").replace(char::is_control, "\u{fffd}")
+}
 
 /// Returns the user's login name.
 pub fn login_name() -> Option<String> {
