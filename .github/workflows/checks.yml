@@ -36,4 +36,4 @@ jobs:
       # Tests compare their output with files of the repository, line ends included.
       - run: git config --global core.autocrlf false
       - uses: actions/checkout@v6
-      - run: cargo test --locked --tests --no-fail-fast
+      - run: cargo test --locked --no-fail-fast

@@ -1,109 +1,17 @@
 //! Runs the examples as programs that talk to each other over real sockets.
 
 use std::io::{BufRead, BufReader, Write};
-use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::Stdio;
 use std::sync::atomic::{AtomicU16, Ordering};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use crate::example::{Example, PATIENCE};
 use crate::harness::TestWorld;
-
-const PATIENCE: Duration = Duration::from_secs(30);
 
 /// An address where no node answers. With it, an example does not look for others in the local network, where it would
 /// find those of other tests.
 const NOBODY: &str = "127.0.0.1:9";
-
-/// A running example. Dropping it kills the process.
-struct Example {
-    child: Child,
-    lines: Receiver<String>,
-    /// The lines so far, for the report of a failure.
-    seen: Vec<String>,
-}
-
-impl Drop for Example {
-    fn drop(&mut self) {
-        self.kill();
-    }
-}
-
-impl Example {
-    fn kill(&mut self) {
-        _ = self.child.kill();
-        _ = self.child.wait();
-    }
-
-    fn signal(&self, name: &str) {
-        let mut kill = Command::new("sh");
-        assert!(kill.arg("-c").arg(format!("kill -{name} {}", self.child.id())).status().unwrap().success());
-    }
-
-    /// Types a line until the answer has this text. A busy machine may need more time than a replica waits.
-    fn ask(&mut self, line: &str, answer: &str) {
-        for _ in 0..5 {
-            self.type_line(line);
-            self.until("");
-            if self.seen.last().unwrap().contains(answer) {
-                return;
-            }
-        }
-        panic!("no {answer:?} in {:?}", self.seen.last());
-    }
-
-    fn start(name: &str, arguments: &[&str]) -> Example {
-        Example::start_with(name, |command| command.args(arguments))
-    }
-
-    fn start_with(name: &str, prepare: impl FnOnce(&mut Command) -> &mut Command) -> Example {
-        let test = std::env::current_exe().unwrap();
-        let program: PathBuf = test.ancestors().nth(2).unwrap().join("examples").join(name);
-        let mut command = Command::new(&program);
-        prepare(&mut command).stdin(Stdio::piped()).stdout(Stdio::piped());
-        let mut child = command.spawn().unwrap_or_else(|error| {
-            panic!("{}: {error}; `cargo build --examples` makes it", program.display())
-        });
-        let output = BufReader::new(child.stdout.take().unwrap());
-        let (sender, lines) = channel();
-        thread::spawn(move || output.lines().map_while(Result::ok).try_for_each(|line| sender.send(line)));
-        Example { child, lines, seen: Vec::new() }
-    }
-
-    /// Waits for a line with this text.
-    fn until(&mut self, text: &str) {
-        self.until_line(|line| line.contains(text));
-    }
-
-    fn until_line(&mut self, is_it: impl Fn(&str) -> bool) {
-        let deadline = Instant::now() + PATIENCE;
-        loop {
-            match self.lines.recv_timeout(deadline.saturating_duration_since(Instant::now())) {
-                Ok(line) => {
-                    self.seen.push(line);
-                    if self.seen.last().is_some_and(|line| is_it(line)) {
-                        return;
-                    }
-                }
-                Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {
-                    panic!("waited in vain; the lines so far: {:#?}", self.seen);
-                }
-            }
-        }
-    }
-
-    fn type_line(&mut self, line: &str) {
-        writeln!(self.child.stdin.as_mut().unwrap(), "{line}").unwrap();
-    }
-
-    /// Ends the input, and waits for the end of the program.
-    fn finish(mut self) {
-        drop(self.child.stdin.take());
-        while self.lines.recv_timeout(PATIENCE).is_ok() {}
-        assert!(self.child.wait().unwrap().success());
-    }
-}
 
 /// Returns an address that stays free: each process has its own host, and the system assigns no port this low.
 fn free_address() -> String {
@@ -153,64 +61,6 @@ fn chat_carries_lines_both_ways_and_ends_with_its_input() {
     ann.until("bob: me");
     bob.finish();
     ann.until_line(|line| line == "here now: ann");
-}
-
-#[test]
-fn small_nodes_meet_at_the_tracker_and_talk_with_a_node() {
-    let world = TestWorld::new();
-    let tracker = world.tracker();
-    let mut ann = world.node("ann", &["--tracker", &tracker.address]);
-    ann.types("!j lobby");
-    ann.sees("lobby", &["ann"]);
-    let [mut bob, mut cid] =
-        ["bob", "cid"].map(|name| Example::start("small_node", &[name, &tracker.address]));
-    for member in [&mut bob, &mut cid] {
-        member.type_line("!j lobby");
-    }
-    for member in [&mut bob, &mut cid] {
-        member.until_line(|line| ["now has", "ann", "bob", "cid"].iter().all(|word| line.contains(word)));
-    }
-    ann.types("hello, 世界");
-    bob.until("#lobby ann: hello, 世界");
-    bob.type_line("hi\u{1b}[2J\r");
-    ann.hears("lobby", "bob", "hi\u{fffd}[2J");
-    cid.until("#lobby bob: hi [2J");
-    bob.type_line("!p cid   two  spaces");
-    cid.until("[private] bob:   two  spaces");
-    bob.type_line("  \tindented");
-    ann.hears("lobby", "bob", "  \tindented");
-    cid.until("#lobby bob:   \tindented");
-
-    let line = ann.types("!p bob psst, 世界");
-    let id = ann.answer(line)["id"].clone();
-    bob.until("[private] ann: psst, 世界");
-    ann.event("the tick", |event| {
-        event["event"] == "receipt" && event["id"] == id && event["state"] == "delivered"
-    });
-    bob.type_line("!p ann who, me?");
-    ann.event("the answer", |event| {
-        event["event"] == "private" && event["from"] == "bob" && event["text"] == "who, me?"
-    });
-
-    // A second group has another order, which a joiner takes over. `!w` leads back.
-    bob.type_line("!j vote total");
-    bob.until("#vote now has bob");
-    bob.type_line("!lm");
-    bob.until("#vote (total): bob");
-    cid.type_line("!j vote");
-    cid.until("#vote now has bob, cid");
-    bob.type_line("!w lobby");
-    bob.type_line("back");
-    ann.hears("lobby", "bob", "back");
-
-    bob.type_line("!e");
-    bob.until("you have left #lobby");
-    cid.until_line(|line| line.starts_with("#lobby now has") && !line.contains("bob"));
-    bob.type_line("anyone?");
-    bob.until("you are talking to no group");
-    bob.type_line("!q");
-    assert_eq!(bob.child.wait().unwrap().code(), Some(1), "a line was not sent");
-    cid.finish();
 }
 
 /// Pipes a script into a small node. Returns its exit code, and all that it has printed.

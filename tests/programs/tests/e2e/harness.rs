@@ -270,6 +270,15 @@ impl RunningNode {
         self.until(what, |said| said.lines.iter().find(|event| is_it(event)).cloned())
     }
 
+    /// Waits for this many events of a kind, and returns them all.
+    pub(crate) fn events(&self, kind: &str, count: usize) -> Vec<Value> {
+        self.until(&format!("{count} times {kind}"), |said| {
+            let events = said.lines.iter().filter(|event| event["event"] == kind);
+            let events: Vec<Value> = events.cloned().collect();
+            (events.len() >= count).then_some(events)
+        })
+    }
+
     /// Waits until a download is complete, for as long as it makes progress. A busy machine may take long for all of it.
     pub(crate) fn downloads(&self, number: u32) -> Value {
         let mut done = None;
@@ -349,6 +358,12 @@ impl RunningNode {
             let messages: Vec<&Value> = messages(&said.lines, group).collect();
             (messages.len() >= count).then(|| messages.into_iter().cloned().collect())
         })
+    }
+
+    /// Like [`Self::messages`], but returns only the texts.
+    pub(crate) fn texts(&self, group: &str, count: usize) -> Vec<String> {
+        let messages = self.messages(group, count);
+        messages.iter().map(|message| message["text"].as_str().unwrap().to_owned()).collect()
     }
 
     /// Waits for a text from this user. Returns the message.

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "all of this is tests, the helpers too")]
 
 mod desktop;
+mod example;
 mod harness;
 mod process;
 mod pseudo_terminal;

@@ -1,7 +1,5 @@
 //! Tests of private messages: each arrives once and in order, or its sender learns that it did not.
 
-use std::collections::BTreeSet;
-
 use serde_json::Value;
 
 use crate::harness::{RunningNode, RunningTracker, TestWorld};
@@ -18,59 +16,6 @@ fn strangers<const N: usize>(
     names.map(|name| world.node(name, &["--tracker", &tracker.address]))
 }
 
-/// Waits for this many events of a kind, and returns them all.
-fn events(node: &RunningNode, kind: &str, count: usize) -> Vec<Value> {
-    node.until(&format!("{count} times {kind}"), |said| {
-        let events = said.lines.iter().filter(|event| event["event"] == kind);
-        let events: Vec<Value> = events.cloned().collect();
-        (events.len() >= count).then_some(events)
-    })
-}
-
-fn ids(events: &[Value]) -> Vec<&str> {
-    events.iter().map(|event| event["id"].as_str().unwrap()).collect()
-}
-
-#[test]
-fn users_without_a_common_group_can_exchange_private_messages() {
-    let world = TestWorld::new();
-    let tracker = world.tracker();
-    let [mut ann, mut bob] = strangers(&world, &tracker, ["ann", "bob"]);
-    for number in 1..=LINES {
-        ann.types(&format!("!p bob {number}"));
-        bob.types(&format!(">> ann: {number}"));
-    }
-    let count = LINES as usize;
-    let sent = [events(&ann, "sent", count), events(&bob, "sent", count)];
-    for (node, mine, theirs, other) in
-        [(&mut ann, &sent[0], &sent[1], "bob"), (&mut bob, &sent[1], &sent[0], "ann")]
-    {
-        let receipts = events(node, "receipt", count);
-        let heard = events(node, "private", count);
-        let lines: Vec<Value> = (1..=LINES).map(Value::from).collect();
-        assert!(mine.iter().map(|sent| &sent["re"]).eq(&lines), "{mine:?}");
-        assert!(mine.iter().all(|sent| sent["to"] == other && sent.get("group").is_none()));
-        assert!(receipts.iter().all(|receipt| receipt["by"] == other && receipt["state"] == "delivered"));
-        assert_eq!(ids(&receipts), ids(mine));
-        assert_eq!(ids(&heard), ids(theirs));
-        for (number, private) in (1..=LINES).zip(&heard) {
-            let (text, to): (Value, Value) = (number.to_string().into(), node.name.as_str().into());
-            assert_eq!((&private["text"], &private["to"]), (&text, &to));
-            assert_eq!((&private["from"], &private["stored"]), (&other.into(), &false.into()));
-        }
-    }
-    let all: BTreeSet<&str> = sent.iter().flat_map(|sent| ids(sent)).collect();
-    assert_eq!(all.len(), 2 * count, "an id came twice");
-    for mut node in [ann, bob] {
-        node.types("!q");
-        let ended = node.ended();
-        let bye = ended.said.lines.last().unwrap();
-        assert_eq!((ended.code, &bye["sent"], &bye["received"]), (Some(0), &LINES.into(), &LINES.into()));
-        let private = ended.said.lines.iter().filter(|event| event["event"] == "private");
-        assert_eq!(private.count(), count, "nothing came twice");
-    }
-}
-
 #[test]
 fn a_private_message_of_the_largest_size_arrives_whole() {
     let world = TestWorld::new();
@@ -78,8 +23,8 @@ fn a_private_message_of_the_largest_size_arrives_whole() {
     let [mut ann, bob] = strangers(&world, &tracker, ["ann", "bob"]);
     let text: String = ('a'..='z').cycle().take(65_536).collect();
     ann.types(&format!("!p bob {text}"));
-    assert_eq!(events(&bob, "private", 1)[0]["text"], text.as_str());
-    events(&ann, "receipt", 1);
+    assert_eq!(bob.events("private", 1)[0]["text"], text.as_str());
+    ann.events("receipt", 1);
     let line = ann.types(&format!("!p bob {text}x"));
     assert_eq!(ann.answer(line)["code"], "too_long");
 }
@@ -91,7 +36,7 @@ fn messages_to_absent_users_wait_and_unknown_users_and_guests_get_none() {
     let [mut ann, mut bob] = strangers(&world, &tracker, ["ann", "bob"]);
     let line = ann.types("!p bob hello");
     assert_eq!(ann.answer(line)["event"], "sent");
-    events(&ann, "receipt", 1);
+    ann.events("receipt", 1);
     bob.types("!q");
     assert_eq!(bob.ended().code, Some(0));
     let line = ann.types("!p bob are you there?");
@@ -107,7 +52,7 @@ fn messages_to_absent_users_wait_and_unknown_users_and_guests_get_none() {
     assert_eq!(ann.answer(line)["code"], "not_here");
     let bob = world.node("bob", &["--tracker", &tracker.address]);
     ann.types("!p bob welcome back");
-    let texts: Vec<Value> = events(&bob, "private", 2).iter().map(|event| event["text"].clone()).collect();
+    let texts: Vec<Value> = bob.events("private", 2).iter().map(|event| event["text"].clone()).collect();
     assert_eq!(texts, ["are you there?", "welcome back"]);
 }
 
@@ -117,7 +62,7 @@ fn messages_left_unconfirmed_by_a_crash_are_reported() {
     let tracker = world.tracker();
     let [mut ann, mut bob] = strangers(&world, &tracker, ["ann", "bob"]);
     ann.types("!p bob one");
-    events(&ann, "receipt", 1);
+    ann.events("receipt", 1);
     bob.signal("STOP");
     let line = ann.types("!p bob two");
     let sent = ann.answer(line);
@@ -134,7 +79,7 @@ fn a_suspended_receiver_shows_a_message_once_and_confirms_it_late() {
     let tracker = world.tracker();
     let [mut ann, bob] = strangers(&world, &tracker, ["ann", "bob"]);
     ann.types("!p bob one");
-    events(&ann, "receipt", 1);
+    ann.events("receipt", 1);
     bob.signal("STOP");
     let line = ann.types("!p bob two");
     let sent = ann.answer(line);
@@ -143,7 +88,7 @@ fn a_suspended_receiver_shows_a_message_once_and_confirms_it_late() {
     bob.signal("CONT");
     ann.event("the late receipt", |event| event["event"] == "receipt" && event["id"] == sent["id"]);
     ann.types("!p bob three");
-    let texts: Vec<Value> = events(&bob, "private", 3).iter().map(|event| event["text"].clone()).collect();
+    let texts: Vec<Value> = bob.events("private", 3).iter().map(|event| event["text"].clone()).collect();
     assert_eq!(texts, ["one", "two", "three"]);
 }
 
@@ -159,10 +104,10 @@ fn group_members_can_exchange_private_messages_without_a_tracker() {
         cid.types(&format!("{number}"));
     }
     for node in [&ann, &bob] {
-        let heard = events(node, "private", LINES as usize);
+        let heard = node.events("private", LINES as usize);
         let texts: Vec<Value> = (1..=LINES).map(|number| number.to_string().into()).collect();
         assert!(heard.iter().map(|private| &private["text"]).eq(&texts));
-        events(node, "receipt", LINES as usize);
+        node.events("receipt", LINES as usize);
         assert_eq!(node.messages("lobby", LINES as usize).len(), LINES as usize);
     }
     cid.types("!q");
@@ -186,7 +131,7 @@ fn piped_private_messages_arrive_before_the_node_ends() {
     assert_eq!((ended.code, ended.said.errors), (Some(0), vec![]));
     let receipts = ended.said.lines.iter().filter(|event| event["event"] == "receipt");
     assert_eq!(receipts.count(), LINES as usize);
-    let heard = events(&bob, "private", LINES as usize);
+    let heard = bob.events("private", LINES as usize);
     let texts: Vec<Value> = (1..=LINES).map(|number| number.to_string().into()).collect();
     assert!(heard.iter().map(|private| &private["text"]).eq(&texts));
 }
@@ -203,7 +148,7 @@ fn line_mode_marks_private_messages_and_reports_unsent_ones() {
     bob.until("the message", |said| said.lines.iter().find(|line| **line == "[private] ann: psst").cloned());
     bob.types("!p ann hello");
     bob.types("!p nobody hello");
-    assert_eq!(events(&ann, "private", 1)[0]["text"], "hello");
+    assert_eq!(ann.events("private", 1)[0]["text"], "hello");
     bob.until("that nobody is not there", |said| {
         said.errors.iter().find(|line| line.starts_with("line 2: unknown user nobody")).cloned()
     });

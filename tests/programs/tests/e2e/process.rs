@@ -20,7 +20,8 @@ const SHOWN: usize = 25;
 pub(crate) fn path_of(name: &str) -> PathBuf {
     let this = std::env::current_exe().unwrap();
     // Cargo puts tests into target/PROFILE/deps, and programs into target/PROFILE.
-    let path: PathBuf = this.parent().and_then(|deps| deps.parent()).unwrap().join(name);
+    let programs = this.parent().and_then(|deps| deps.parent()).unwrap();
+    let path = programs.join(name).with_extension(std::env::consts::EXE_EXTENSION);
     assert!(
         path.exists(),
         "{} is missing: the command that builds the programs and runs these tests is \

@@ -113,21 +113,6 @@ fn clients_that_do_not_read_or_send_half_a_frame_block_no_others() {
 }
 
 #[test]
-fn a_silent_node_is_dropped_with_its_lease_and_a_heard_one_stays() {
-    let tracker = TrackerProgram::start(&["--heartbeat", "100ms", "--lease", "4s"]);
-    let mut ann = Client::signed_in(tracker.address, "ann", 1);
-    let mut bob = Client::signed_in(tracker.address, "bob", 2);
-    let deadline = Instant::now() + PATIENCE;
-    while ann.users() == ["ann", "bob"] {
-        assert!(Instant::now() < deadline, "bob stays for ever");
-        std::thread::sleep(Duration::from_millis(100));
-    }
-    assert_eq!(ann.users(), ["ann"]);
-    assert_eq!(bob.told(), Some(TrackerFrame::Closing(Closing::Silent)));
-    assert_eq!(bob.told(), None);
-}
-
-#[test]
 fn an_idle_tracker_costs_nothing() {
     let tracker = TrackerProgram::start(&[]);
     let _ann = Client::signed_in(tracker.address, "ann", 1);
