@@ -4,8 +4,3 @@ pub mod explore;
 pub mod hostile_input;
 pub mod linearizable;
 pub mod sim;
-
-/// Compiles the README's example.
-#[cfg(doctest)]
-#[doc = include_str!("../../README.md")]
-struct Readme;

@@ -232,7 +232,7 @@ impl TestLab {
     }
 
     /// Returns the same command, to run at a host.
-    fn at(&self, name: &str, command: Command) -> Command {
+    pub(crate) fn at(&self, name: &str, command: Command) -> Command {
         let mut at = Command::new("nsenter");
         at.args(["--user", "--preserve-credentials", "--net", "--target", &self.host(name).pid]);
         at.arg("--").arg(command.get_program()).args(command.get_args());

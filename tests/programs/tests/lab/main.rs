@@ -24,6 +24,7 @@ mod interfaces;
 mod ip_multicast;
 mod library;
 mod library_node;
+mod manual;
 mod needs;
 mod networks;
 mod partition;
@@ -45,6 +46,7 @@ fn main() {
     trials.extend(needs.trials("library", &[lan], library::ALL));
     trials.extend(needs.trials("address_change", &[lan, ip], address_change::ALL));
     trials.extend(needs.trials("first_minute", &[lan, ip, nft], first_minute::ALL));
+    trials.extend(needs.trials("manual", &[lan], manual::ALL));
     trials.extend(needs.trials("partition", &[lan, ip], partition::ALL));
     trials.extend(needs.trials("without_tracker", &[lan, ip], without_tracker::ALL));
     for (network, tests) in networks::ALL {
