@@ -61,6 +61,8 @@ const AGAIN_AFTER: Duration = Duration::from_secs(1);
 const SOUGHT_FOR: Duration = Duration::from_secs(1);
 /// Time for the card of a new peer. A node of the library never shows one.
 const CARD_WITHIN: Duration = Duration::from_secs(5);
+/// Time in which a computer that has come online learns who is in its groups.
+const LISTED_WITHIN: Duration = Duration::from_secs(30);
 
 /// The private messages from this node, and where their receivers are.
 #[derive(Clone, Debug)]
@@ -70,6 +72,8 @@ pub(crate) struct PrivateMessages {
     introduced: BTreeMap<UserName, DisplayName>,
     /// Until when a message with a group's key waits for the card of each node.
     cards_due: BTreeMap<Incarnation, Instant>,
+    /// Since when the tracker denies the receiver of each accepted message.
+    unknown_since: BTreeMap<UserName, Instant>,
 }
 
 impl PrivateMessages {
@@ -77,7 +81,12 @@ impl PrivateMessages {
     pub(crate) fn new(outbox: Vec<UnconfirmedMessage>) -> PrivateMessages {
         let mut queues = PrivateQueues::default();
         queues.restore(outbox);
-        PrivateMessages { queues, introduced: BTreeMap::new(), cards_due: BTreeMap::new() }
+        PrivateMessages {
+            queues,
+            introduced: BTreeMap::new(),
+            cards_due: BTreeMap::new(),
+            unknown_since: BTreeMap::new(),
+        }
     }
 
     /// Returns the messages that have not been sent yet, with the numbers of their lines.
@@ -326,7 +335,15 @@ impl PrivateMessages {
     }
 
     /// Gives up the messages that were accepted while no tracker could say that their receiver does not exist.
+    ///
+    /// A tracker knows no program of the library, and may answer before a member has named that one. So this waits a while.
     fn drop_misaddressed(&mut self, core: &mut Core, to: UserName) {
+        let since = *self.unknown_since.entry(to).or_insert(core.now);
+        self.unknown_since.retain(|&user, _| self.queues.has_sent(user));
+        if core.now.since(since) < LISTED_WITHIN {
+            return;
+        }
+        self.unknown_since.remove(&to);
         while let Some(id) =
             self.queues.next(to).filter(|it| it.status != KnownStatus::Nothing).map(|it| it.id)
             && let Some(PrivateMessage { re, text, .. }) = self.queues.settle(to, id)
