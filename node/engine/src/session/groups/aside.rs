@@ -8,8 +8,15 @@ use decury::endpoint::JoinGroup;
 use super::Groups;
 use crate::session::context::{Core, GroupState, JoinIntent, Leave, select};
 
-/// The time in which the members merge with the other computer, before they can find this one again.
-pub(super) const ASIDE_FOR: Duration = Duration::from_secs(3);
+const ASIDE_MIN: Duration = Duration::from_secs(3);
+const ASIDE_MAX: Duration = Duration::from_secs(8);
+
+/// Returns the time in which the members merge with the other computer, before they can find this one again.
+///
+/// If that computer has just restarted, they may wait for its former run until they suspect that.
+pub(super) fn aside_for(core: &Core) -> Duration {
+    (core.config.suspect_after * 3 / 2).clamp(ASIDE_MIN, ASIDE_MAX)
+}
 
 /// Whether another computer of the user is in the group that this node wants to join.
 pub(super) fn is_elsewhere(core: &Core, group: GroupName, intent: JoinIntent) -> bool {
@@ -20,7 +27,7 @@ impl Groups {
     /// Leaves a view, in order to enter the group again alone.
     pub(crate) fn step_aside(&mut self, core: &mut Core, group: GroupName) {
         if let Some(&GroupState::Member { order, .. }) = core.groups.get(group) {
-            self.aside_until.insert(group, core.now + ASIDE_FOR);
+            self.aside_until.insert(group, core.now + aside_for(core));
             self.leave(core, group, Leave::Retry(JoinIntent::new(None, Some(order))));
         }
     }

@@ -28,7 +28,7 @@ use decury_tracker::client::QuestionFailure;
 use decury_tracker::protocol::messages::{Joined, TrackerContact, TrackerRefusal};
 
 use super::Groups;
-use super::aside::{ASIDE_FOR, is_elsewhere};
+use super::aside::{aside_for, is_elsewhere};
 use crate::session::context::{Core, Effect, GroupState, JoinIntent, Leave, Refusal, select};
 
 /// Time after which a join that has not succeeded asks the tracker for newer contacts.
@@ -64,7 +64,7 @@ impl Groups {
         if let Some(until) = self.aside_until.get_mut(&group) {
             // The members can merge only from now on, however long it has taken to leave.
             if !matches!(former, Some(GroupState::Asking(_))) {
-                *until = core.now + ASIDE_FOR;
+                *until = core.now + aside_for(core);
             }
             return;
         }

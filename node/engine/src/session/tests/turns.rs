@@ -16,7 +16,10 @@ const MILLISECOND: Duration = Duration::from_millis(1);
 
 /// Returns a group in total order with Ann's desktop, Bob and a program, and her laptop. All are at rest.
 fn with_laptop() -> (SessionWorld, usize) {
-    let mut world = strangers(&[]);
+    with_laptop_in(strangers(&[]))
+}
+
+fn with_laptop_in(mut world: SessionWorld) -> (SessionWorld, usize) {
     (world.is_sealed, world.has_accounts, world.rests) = (true, true, true);
     start(&mut world, "ann", None);
     world.join(ANN, "!j camp total --secret");
@@ -299,4 +302,26 @@ fn a_laptop_that_has_only_just_started_gets_the_place_at_once() {
     assert!(first < SECOND / 2, "{first:?}");
     world.pass(SECOND);
     assert_eq!(world.bot().live_texts(), ["hello"]);
+}
+
+#[test]
+fn the_holder_stays_aside_until_the_members_have_given_up_the_laptops_former_run() {
+    let mut world = strangers(&[]);
+    world.suspect_after = 5 * SECOND;
+    let (mut world, mut laptop) = with_laptop_in(world);
+    // The members wait for the former run only if its id is the lower one.
+    let texts = ["one", "two", "three", "four"];
+    for text in texts {
+        stop(&mut world, laptop);
+        world.pass(30 * SECOND);
+        for _ in 0..2 {
+            world.kill(laptop);
+            world.restart(laptop);
+            laptop = world.nodes.len() - 1;
+            world.wait(laptop, |event| is_notice(event, "following"));
+        }
+        run(&mut world, laptop, text);
+        world.pass(15 * SECOND);
+    }
+    assert_eq!(world.bot().live_texts(), texts);
 }

@@ -65,6 +65,7 @@ pub(super) struct SessionWorld {
     pub(super) join_argument: Option<GroupName>,
     /// Whether new sessions let silent peers rest, as those of `decury` do.
     pub(super) rests: bool,
+    pub(super) suspect_after: Duration,
     /// Whether the users of new nodes keep their keys, and so have accounts.
     pub(super) has_accounts: bool,
 }
@@ -163,6 +164,7 @@ impl SessionWorld {
             is_sealed: false,
             join_argument: None,
             rests: !decury_test_support::wants_heartbeats(),
+            suspect_after: Duration::from_secs(2),
             has_accounts: false,
         }
     }
@@ -243,7 +245,7 @@ impl SessionWorld {
             is_hidden: self.is_hidden,
             lists_nearby: self.lists_nearby,
             has_page: self.has_page,
-            suspect_after: Duration::from_secs(2),
+            suspect_after: self.suspect_after,
             rests: self.rests,
             seed: node as u64,
             faults: faults.iter().map(|fault| fault.parse().unwrap()).collect(),
