@@ -2,7 +2,7 @@
 
 import { drawAttachments } from './attachments.js';
 import { offerNotifications } from './attention.js';
-import { hideDoor, isAwaitingNode, showDenied, showDoor, showElsewhere, showKnocked, showRefusal, showRefused } from './door.js';
+import { hideDoor, isAwaitingNode, showDenied, showDoor, showElsewhere, showKnocked, showOutside, showRefusal, showRefused } from './door.js';
 import { drawDraft, typedElsewhere } from './drafts.js';
 import { unsent } from './erasing.js';
 import { forget, forgetEnded, leave, takeEndOfVisit } from './forgetting.js';
@@ -187,12 +187,17 @@ function closed(end, reason) {
   if (!end) return showAdvice(connectionAdvice(reason));
   advised = '';
   closeAll();
+  if (end !== 'elsewhere' && me.user && (me.host || isScanned)) {
+    // The reason follows the reload, which would lose a click on its button.
+    showOutside('leaving', () => []);
+    leave(me.user, Boolean(me.host));
+    return;
+  }
   if (end === 'denied') showDenied(Boolean(me.user));
   else if (end === 'elsewhere') showElsewhere(() => connect());
   else if (isScanned && hadVisit) showDenied(true);
   else showRefused();
-  if (end !== 'elsewhere' && me.user && (me.host || isScanned)) leave(me.user, Boolean(me.host));
-  else forgetEnded();
+  forgetEnded();
 }
 
 /** @typedef {Pick<import('./notices.js').Notice, 'text' | 'choices'>} Advice */
