@@ -182,6 +182,7 @@ fn a_new_key_keeps_name_and_history_and_the_lost_computer_gets_nothing() {
         node.types("!p bob after the loss, in private");
         node.notice("trust_needed");
         node.types("!trust bob");
+        node.notice("verified");
     }
     gets(&bob, "after the loss");
     gets(&bob, "after the loss, in private");
