@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { OutboxStore } from '../../node/web/src/page/outbox-store.js';
 import { Outbox } from '../../node/web/src/page/outbox.js';
 
-const RUNS = process.env.TEST_ALL_ROUNDS ? 200 : 50;
+const RUNS = Number(process.env.RUNS ?? 50);
 const CHATS = ['#camp', '@bob'];
 const LARGE = 100 << 20;
 const UPLOADS_MAX = 100;
