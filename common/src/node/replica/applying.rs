@@ -1,6 +1,7 @@
 //! The thread that runs the application's code. Nothing else waits for it.
 
 use std::io::Read;
+use std::ops::ControlFlow;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::task::Waker;
 
@@ -27,14 +28,17 @@ pub(super) fn run<S: StateMachine>(
 ) {
     let mut woken = Vec::new();
     state.lend(Box::new(applier), |applier| {
-        for job in jobs.into_iter().take_while(|_| !hub.protocol.lock().has_ended) {
-            work(hub, applier, job, saved_state.take(), &mut woken);
+        // If the engine stops meanwhile, `peek` must still find all that the directory has.
+        for job in jobs.into_iter().take_while(|_| !matches!(hub.desk.lock().end, Some(End::Closed(_)))) {
+            if work(hub, applier, job, saved_state.take(), &mut woken).is_break() {
+                break;
+            }
         }
     });
     loop {
         wake_all(woken.drain(..));
         let Some(job) = next_job(hub) else { return };
-        state.lend(state.take(), |applier| work(hub, applier, job, None, &mut woken));
+        _ = state.lend(state.take(), |applier| work(hub, applier, job, None, &mut woken));
     }
 }
 
@@ -43,13 +47,14 @@ fn next_job<T>(hub: &Hub<T>) -> Option<Job> {
     if protocol.has_ended { None } else { protocol.engine.poll_job() }
 }
 
+/// Does a job. If the application fails at it, this stops the replica and breaks.
 fn work<S: StateMachine>(
     hub: &Hub<S::Output>,
     applier: &mut Applier<S>,
     job: Job,
     saved_state: Option<Box<dyn Read + Send>>,
     woken: &mut Vec<Waker>,
-) {
+) -> ControlFlow<()> {
     let mut outcomes = Vec::new();
     let run = || match (job, saved_state) {
         (Job::Load(snapshot), Some(mut from)) => applier.load(&snapshot, &mut from),
@@ -83,7 +88,7 @@ fn work<S: StateMachine>(
         desk.wake_watchers(woken);
     }
     drop(desk);
-    if let Some(reason) = failure {
-        hub.stop(End::Failed(reason));
-    }
+    let Some(reason) = failure else { return ControlFlow::Continue(()) };
+    hub.stop(End::Failed(reason));
+    ControlFlow::Break(())
 }

@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::path::Path;
+use std::sync::mpsc::{self, Receiver};
 
 use decury::DirectoryProblem;
 use tempfile::tempdir;
@@ -13,6 +14,31 @@ fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
     for file in fs::read_dir(from).unwrap().flatten() {
         fs::copy(file.path(), to.join(file.file_name())).unwrap();
+    }
+}
+
+/// It loads only once the sender of its channel is gone.
+struct SlowToLoad(Text, Receiver<()>);
+
+impl StateMachine for SlowToLoad {
+    type Command = String;
+    type Output = usize;
+
+    fn apply(&mut self, more: String) -> usize {
+        self.0.apply(more)
+    }
+
+    fn save(&self, to: &mut dyn Write) -> io::Result<()> {
+        self.0.save(to)
+    }
+
+    fn load(_: &mut dyn Read) -> io::Result<SlowToLoad> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    fn replace_with_saved(self, from: &mut dyn Read) -> io::Result<SlowToLoad> {
+        _ = self.1.recv();
+        Ok(SlowToLoad(Text::load(from)?, self.1))
     }
 }
 
@@ -34,9 +60,12 @@ fn the_member_with_the_newest_backup_stops_and_keeps_it_if_the_others_have_gone_
     let [at_bob, _at_cid] = [bob, cid].map(|node| open(node, ABC, path(" early", node)).unwrap());
     write(&at_bob, " other");
     for _ in 0..2 {
-        let at_ann = open(ann, ABC, path(" late", ann)).unwrap();
+        let (gate, opened) = mpsc::channel();
+        let late = options(ABC).directory(path(" late", ann));
+        let at_ann = Replica::start(ann, "text", late, SlowToLoad(Text::default(), opened)).unwrap();
         assert_eq!(problem(at_ann.read(|_| ()).wait()), DirectoryProblem::Diverged);
-        assert_eq!(at_ann.peek(|text| text.0.clone()).unwrap(), "ann early late");
+        drop(gate);
+        assert_eq!(at_ann.peek(|state| state.0.0.clone()).unwrap(), "ann early late");
         at_ann.shutdown().wait().unwrap();
     }
     assert_eq!(text(&open(ann, ABC, path("empty", ann)).unwrap()), "ann early other");
