@@ -38,6 +38,10 @@ impl Batch<'_> {
                 _ => {}
             }
         }
+        // Programs hear of each pin that comes in its view, also if the next one is saved in the same batch.
+        if !origin.is_caught_up() {
+            self.report_pins()?;
+        }
         if synced.is_empty() { Ok(()) } else { self.report_added(accepted, &synced, earlier_answers) }
     }
 

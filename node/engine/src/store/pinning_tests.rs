@@ -3,7 +3,7 @@
 use decury::base::id::MessageId;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::group_codec;
-use decury_model::{Amendment, Change, Chat, JournalRecord};
+use decury_model::{Amendment, Change, Chat, JournalRecord, StoreReply, StoreTask};
 use rusqlite::Connection;
 
 use super::database::Database;
@@ -49,6 +49,21 @@ fn the_limit_on_the_history_spares_the_pinned_message_until_it_is_unpinned() {
     write(&mut database, [hidden(id(2, 0, 100), &Extra::Pin(None))]);
     write(&mut database, (101..200).map(filler));
     assert_eq!(texts(&history(&mut database, Chat::Group(name("lobby")), 100))[0], "x");
+}
+
+#[test]
+fn a_pin_and_its_end_are_both_reported_if_they_are_saved_together() {
+    let scratch = StoreDir::new();
+    let mut database = scratch.open(PLENTY);
+    let records = plan().into_iter().chain([hidden(id(2, 0, 1), &Extra::Pin(None))]);
+    let tasks = Vec::from_iter(records.map(|record| (1, StoreTask::Append(record))));
+    let mut pinned = Vec::new();
+    for reply in database.write(tasks.iter()).unwrap() {
+        if let StoreReply::Pinned(change) = reply {
+            pinned.push(change.message.map(|message| message.id));
+        }
+    }
+    assert_eq!(pinned, [Some(id(u64::MAX, 0, 1)), None]);
 }
 
 #[test]
