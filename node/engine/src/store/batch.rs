@@ -341,6 +341,9 @@ impl<'a> Batch<'a> {
             }
             JournalRecord::ParcelDropped(id) => self.execute("DELETE FROM parcels WHERE id = ?", [id]),
             &JournalRecord::Roster { group, key, entry } => self.roster(group, key, entry),
+            JournalRecord::FormerFloors { group, floors } => {
+                self.set_fact(&format!("floors {}", group.0), Some(encoded_column(&(group, floors))?))
+            }
             JournalRecord::Line { group, line } => self.line(*group, line),
             &JournalRecord::KeyInUse { group, sort_time } => {
                 let talk = self.talk(Chat::Group(group))?;

@@ -163,6 +163,7 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
         unreported_erasures: erasing::unreported(db)?,
         with_gaps: gaps::groups(db)?,
         rosters: rosters(db)?,
+        former_floors: list(db, "SELECT value FROM facts WHERE name LIKE 'floors %'", |row| decoded(row, 0))?,
         conversations: conversations(db)?,
         retirements: retirements(db)?,
         recantations: recantations(db)?,

@@ -38,6 +38,7 @@ fn nothing_restored(user: UserSecret) -> Restored {
     Restored {
         used_at: BTreeMap::new(),
         absences: BTreeMap::new(),
+        former_floors: BTreeMap::new(),
         lost: Vec::new(),
         mail_recalls: BTreeMap::new(),
         recent: BTreeMap::new(),

@@ -15,6 +15,9 @@ pub const ROSTER_ENTRIES: usize = 64;
 /// The members of a group. The entry of this node's user only has its ticket.
 pub type Roster = BTreeMap<UserKey, RosterEntry>;
 
+/// The [floor](RosterEntry::floor) of each member who has one.
+pub type Floors = BTreeMap<UserKey, u64>;
+
 /// What is known about a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RosterEntry {

@@ -23,7 +23,7 @@ use crate::base::host_name::HostName;
 use crate::base::short_text::DisplayName;
 use crate::groups::conversation::Conversation;
 use crate::groups::group_facts::StoredFacts;
-use crate::groups::roster::{Roster, RosterEntry};
+use crate::groups::roster::{Floors, Roster, RosterEntry};
 use crate::messages::amendment::Original;
 use crate::messages::erasure::Erasure;
 use crate::messages::file_offer::{KEPT, size};
@@ -203,6 +203,8 @@ pub enum JournalRecord {
         /// The user's entry, or `None` if it is over.
         entry: Option<RosterEntry>,
     },
+    /// The members' floors in a group that the user is leaving.
+    FormerFloors { group: GroupId, floors: Floors },
     /// Something has happened in a group, after its latest message.
     Line {
         group: GroupName,
@@ -579,6 +581,8 @@ pub struct Restored {
     pub used_at: BTreeMap<GroupName, Vec<IpAddr>>,
     /// For each secret group to which the user has returned, the lowest sort time after her absence.
     pub absences: BTreeMap<GroupName, u64>,
+    /// The members' floors in the groups that the user has left.
+    pub former_floors: BTreeMap<GroupId, Floors>,
     /// The groups that a visitor has lost while her node was off. They are no longer among `groups`, but the store has them yet.
     pub lost: Vec<GroupName>,
 }

@@ -58,6 +58,7 @@ impl Outdated {
             | Record::Invited { .. }
             | Record::Left { .. }
             | Record::Roster { .. }
+            | Record::FormerFloors { .. }
             | Record::Person(_)
             | Record::UserKeyKnown(_)
             | Record::Namesake(_)

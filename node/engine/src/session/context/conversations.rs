@@ -257,6 +257,7 @@ impl Core {
             let ids = self.known_ids(group).iter().copied().take(EARLIER_MAX).collect();
             self.stays.void_ids.insert(group, ids);
         }
+        self.keep_floors(group);
         self.append(JournalRecord::Left { group });
         let has_founder = self.history_of(group).is_some_and(|identity| identity.charter.is_some());
         if has_founder || self.titles.contains_key(&group) {

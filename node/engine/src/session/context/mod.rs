@@ -10,6 +10,7 @@ mod duplicates;
 mod elsewhere;
 mod fence;
 mod figures;
+mod former_floors;
 mod group_states;
 mod intake;
 mod journal;
@@ -120,6 +121,7 @@ pub(crate) struct Core {
     pub(crate) sort_times: sort_times::SortTimes,
     pub(crate) intake: intake::Intake,
     absences: absences::Absences,
+    former_floors: former_floors::FormerFloors,
     seclusion: seclusion::Seclusion,
     strangers: strangers::Strangers,
     pub(crate) stays: stays::OwnStays,
@@ -233,6 +235,7 @@ impl Core {
             intake: intake::Intake::new(restored),
             strangers: strangers::Strangers::new(config.name, restored),
             absences: absences::Absences::new(restored),
+            former_floors: former_floors::FormerFloors::new(restored),
             seclusion: seclusion::Seclusion::new(restored),
             stays: stays::OwnStays::new(restored),
             devices: own_nodes::OwnNodes { has_had_any: restored.has_other_computer, ..Default::default() },

@@ -252,6 +252,7 @@ impl Core {
                 return;
             }
             entry.has_left |= self.member(group, key).belonging == Belonging::Left;
+            entry.floor = lowest(entry.floor, self.former_floor(group, key));
             entry.met = before.map_or(self.time_of_day(), |before| before.met);
         }
         if before == entry
@@ -486,7 +487,8 @@ impl Core {
 
     /// Gives a floor to a member of the view who has none, because this node is behind. `own` is this user's floor there.
     ///
-    /// That lies above what the member had when the two met, and so above all that was written before the member joined.
+    /// After a year away, this node's last message may be much older than the member's joining. But `own` lies above what the
+    /// member had when the two met, and so above all that was written before the member joined.
     pub(crate) fn agree_on_floor(&mut self, group: GroupName, member: UserKey, own: u64) {
         if self.rosters.get(group, member).is_some_and(|entry| entry.floor.is_some()) {
             return;

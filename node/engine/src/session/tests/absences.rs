@@ -29,6 +29,30 @@ fn assert_unaware(world: &mut SessionWorld, node: usize) {
 }
 
 #[test]
+fn the_members_may_still_fetch_from_him_what_they_could_before_he_left() {
+    for is_restarted in [false, true] {
+        let mut world = camp();
+        let floors = |world: &SessionWorld, node: usize| {
+            let roster = &world.nodes[node].restored().rosters[&world::group("camp")];
+            [ANN, BOB].map(|member| roster[&world.nodes[member].session.core.me].floor.unwrap())
+        };
+        let before = floors(&world, CID);
+        run(&mut world, ANN, "before");
+        run(&mut world, CID, "!e camp");
+        stop(&mut world, BOB);
+        let mut cid = CID;
+        if is_restarted {
+            stop(&mut world, CID);
+            cid = come_back(&mut world, CID, None);
+        }
+        let invitation = invite(&mut world, ANN);
+        accept(&mut world, cid, &invitation);
+        world.pass(10 * SECOND);
+        assert_eq!(floors(&world, cid), before, "{is_restarted}");
+    }
+}
+
+#[test]
 fn what_the_inviter_has_lacked_does_not_come_later() {
     let mut world = camp();
     let bob = leave_and_return(&mut world);

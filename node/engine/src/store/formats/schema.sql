@@ -8,7 +8,8 @@ PRAGMA auto_vacuum = FULL;
 -- 'traces' and 'withdrawn' (a rebuild is due), 'used GROUP' (the addresses at which an open group was last used),
 -- 'absent GROUP' (the sort time at which the user's absence from a secret group has ended, or -1), 'tracker' and
 -- 'tracker GROUP' (the address that an invitation has brought for all groups, or for that one), 'pending GROUP' (the tracker
--- that an unanswered invitation names), 'other_computer' (the user has had one).
+-- that an unanswered invitation names), 'other_computer' (the user has had one), 'floors ID' (the id of a group that the
+-- user has left, with its members' floors).
 CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL) WITHOUT ROWID;
 
 -- The conversations with groups (kind 0) and with single users (kind 1). `joined` gives the order in which this node has
