@@ -105,3 +105,26 @@ fn only_the_refusal_to_found_a_group_is_excused() {
     assert!(!is_listed(&step, &founded, &[exit(0)]));
     assert!(!is_listed(&Step::Start("camp".to_owned()), &founded, &[exit(1)]));
 }
+
+#[test]
+fn only_the_new_command_the_new_option_and_the_silent_name_are_excused() {
+    let is_listed = |step: Step, released: &[Value], today: &[Value]| {
+        Case { step: &step, released: &released.to_vec(), today: &today.to_vec() }.is_listed()
+    };
+    let line = |line: &str| Step::Line(line.to_owned());
+    let unknown = [json!({ "event": "error", "code": "bad_command" })];
+    let sent = [json!({ "event": "sent" })];
+    assert!(is_listed(line("!pin last"), &unknown, &sent));
+    assert!(!is_listed(line("!pin last"), &sent, &unknown), "the release has sent it");
+    assert!(!is_listed(line("!ping"), &unknown, &sent));
+
+    assert!(is_listed(line("!find --all train"), &sent, &unknown));
+    assert!(!is_listed(line("!find all trains"), &sent, &unknown));
+
+    let message = |is_call: bool| json!({ "event": "message", "mention": is_call });
+    let rung = [message(true), json!({ "event": "notification" })];
+    let text = |text: &str| Step::Notifying(text.to_owned());
+    assert!(is_listed(text("ask bob first"), &rung, &[message(false)]));
+    assert!(!is_listed(text("ask @bob first"), &rung, &[message(false)]));
+    assert!(!is_listed(text("ask bob first"), &rung, &[]), "the message is missing");
+}
