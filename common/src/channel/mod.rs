@@ -2,6 +2,10 @@
 //!
 //! Each pair of nodes has a session with its own keys (`sessions`). Everything behind the header is encrypted from end
 //! to end, so a relay sees only who writes to whom. It may change nothing but the count of hops.
+//!
+//! The header shows only the two node ids, the kind, the session, the counter and the hop count. As in WireGuard, it isn't
+//! authenticated as associated data. Its fields select the key and the nonce, so tampering makes decryption fail anyway. A
+//! new field would need its own protection.
 
 mod cast;
 mod cast_tag;

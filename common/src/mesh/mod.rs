@@ -1,4 +1,4 @@
-//! Finds out which peers can be reached, and how. `docs/internals/mesh.md` has an example, and `thresholds.rs` the main numbers.
+//! Finds out which peers can be reached, and how. `thresholds.rs` has the main numbers.
 //!
 //! A node *wants* a peer while one of its groups or conversations needs it. It sends that peer numbered heartbeats, and each
 //! heartbeat echoes the newest number from the other side. An echo is a *proof* that both directions work. At `rest`, a peer
@@ -20,6 +20,19 @@
 //! 4. `contact` depends on the age of the last proof, by any route. A peer without proofs gets a `probe` at all its addresses,
 //!    less and less often. That is how the sides of a partition find each other again.
 //! 5. The layers above read the result as [`Health`].
+//!
+//! # An example
+//!
+//! The link from Ann to Bob starts to lose 90 %, and Cid has good links to both.
+//!
+//! 1. Bob's heartbeats report the loss. Ann then also sends a copy of each message through Cid.
+//! 2. Within about a second, Bob finds the link dead or poor, and floods that. Ann's route to him now leads through Cid.
+//! 3. If Ann has come to doubt Bob meanwhile, he gets extra time, because good links lead around.
+//!    A timely proof through Cid ends the doubt. So he isn't suspected, and the view stays.
+//! 4. Ann keeps pinging the direct link, so it stays dead or poor. Bob's datagrams to her still go directly.
+//! 5. When the loss ends, the probation takes about 9 s. Ann then uses the link again.
+//!
+//! Without Cid or a tracker, Ann keeps to the bad link, and soon suspects Bob. The membership decides when he returns.
 
 mod addresses;
 mod audit;

@@ -1,5 +1,7 @@
 //! Finds a path that silently drops large datagrams, such as a tunnel with too small an MTU.
 //!
+//! Every IPv6 path must carry the largest datagram, so there is no MTU discovery.
+//!
 //! Heartbeats are short, so the peer seems well while a large fragment never arrives, and its group waits for ever. If one
 //! fragment has to be repeated again and again between heartbeats that get through, the path is put on trial: every datagram
 //! to the peer is padded to the full size, until an echo proves that such a datagram has arrived.

@@ -10,6 +10,8 @@
 //! `Effect` there if it has news for another part. The `router` passes input to the parts, and then runs the effects
 //! until none is left. `tests/tests/tidy/layers.rs` says which folder may import which.
 //!
+//! Every message enters through `Core::accept`. A part with deadlines or pending work implements `Part`, and stands in the one list below.
+//!
 //! Each group passes through several `GroupState`s, and the session through several `SessionPhase`s. A line that must
 //! wait, because its group is being joined or the window is full, waits in a queue. [`Session::wants_input`] then
 //! returns false, so that piped input stops at its source. A line that waits for the user's place in a view holds up no others.

@@ -1,5 +1,8 @@
 //! A store that many trackers share: a cluster of etcd.
 //!
+//! Each tracker reads everything but the message bodies at its start, and then watches for changes. If it dies, its lease lasts up to
+//! ten more seconds, so its users keep their places while they move to another tracker.
+//!
 //! One thread sends the changes and keeps the tracker's lease, another one watches what changes. The first one also passes
 //! on the news, always between two requests. So what a request has returned never hides something newer.
 //!

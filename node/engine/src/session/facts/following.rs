@@ -1,6 +1,7 @@
-//! A member's side of a continuation: the offers, and when and how this node takes one (`docs/internals/keys.md`).
+//! A member's side of a continuation: the offers, and when and how this node takes one.
 //!
-//! A follower tells the others, without revealing the key, so that uninvited members learn that they were left behind. He follows
+//! A follower keeps his history and his members' floors.
+//! He tells the others, without revealing the key, so that uninvited members learn that they were left behind. He follows
 //! the founder's own new key unasked once he has verified it. If a removed user is invited, he waits until the founder has begun
 //! again without her (`handover`). An unattended node follows the majority, not counting an absent founder.
 

@@ -1,4 +1,4 @@
-//! Keeps out the computers of a user who has left, until that user says to be back (`docs/internals/keys.md`).
+//! Keeps out the computers of a user who has left, until that user says to be back.
 
 use decury::base::id::{GroupId, GroupName, Incarnation};
 use decury::endpoint::Correspondent;

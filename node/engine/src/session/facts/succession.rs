@@ -1,4 +1,4 @@
-//! Keeps a secret group manageable when its founder leaves, vanishes or loses the key (`docs/internals/keys.md`).
+//! Keeps a secret group manageable when its founder leaves, vanishes or loses the key.
 //!
 //! An admin who leaves names a successor. Otherwise any member continues the group under a charter of their own. No one is
 //! entitled to make the others follow, so each of them decides (`following`).
