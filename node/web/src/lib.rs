@@ -33,7 +33,6 @@ pub mod rig;
 mod routing;
 mod self_signed;
 mod server;
-mod shrinking;
 mod site;
 mod snapshot;
 pub mod texts;

@@ -13,7 +13,6 @@ use data_encoding::{BASE64, HEXLOWER};
 use decury_model::Language;
 use ring::digest::{Context, SHA256, digest};
 
-use super::shrinking::shrunk;
 use super::texts;
 
 pub(super) const INDEX: &str = "index.html";
@@ -91,13 +90,13 @@ impl Site {
 
     fn edition(&self, language: Language) -> Edition {
         let version = self.version(language);
-        let loader = texts::in_script(&shrunk(LOADER), language);
+        let loader = texts::in_script(&minified("loader.js", LOADER), language);
         let mut files = Vec::new();
         for &(name, source) in self.sources {
             let text = || String::from_utf8_lossy(source);
             let content = match name {
                 INDEX => index(texts::in_page(&text(), language), self.sources, &version, &loader),
-                _ if is_code(name) => texts::in_script(&shrunk(&text()), language).into_bytes(),
+                _ if is_code(name) => texts::in_script(&minified(name, &text()), language).into_bytes(),
                 _ => source.to_vec(),
             };
             files.push(SiteFile { name, content, compressed: OnceLock::new() });
@@ -109,6 +108,16 @@ impl Site {
 /// Whether a file is a script or a style sheet.
 pub(super) fn is_code(name: &str) -> bool {
     name.ends_with(".js") || name.ends_with(".css")
+}
+
+/// Removes comments and blanks. For the true line numbers of an error, run the browser tests with `LIVE=1`.
+fn minified(name: &str, code: &str) -> String {
+    let result = if name.ends_with(".css") {
+        minifier::css::minify(code).map(|it| it.to_string())
+    } else {
+        minifier::js::minify(code).map(|it| it.to_string())
+    };
+    result.expect("the files are part of the program, and its tests have served them all")
 }
 
 /// Returns the page with its loader, and with the version in the addresses of scripts and styles.
