@@ -411,7 +411,7 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     assert.deepEqual(await labels(), ['Save', 'Notifications', 'Security', 'Storage', 'Advanced', 'Help']);
     await button(pia, 'Security').click();
     assert.deepEqual(await labels(), []);
-    await write(await closed(ann), '!link');
+    await steps.command(await closed(ann), '!link');
     const phone = await steps.world.page({ url: await dialog(ann).getByText(/^https:/).textContent() });
     await sees(phone, 'ann', 'Pia');
     const tasks = [{ backup: { export: 'a', pass_phrase: '' } }, { restore: { upload: 'a', pass_phrase: '' } }, { start_at_login: true }];

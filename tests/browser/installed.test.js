@@ -43,7 +43,7 @@ test('an open page reloads after an upgrade, and keeps its whole draft', async (
   await page.locator('#attach').click();
   await (await chosen).setFiles({ name: 'map.txt', mimeType: 'text/plain', buffer: Buffer.from('X') });
   await page.locator('#line').fill('Here');
-  await page.waitForFunction(() => localStorage.getItem('decury ann attached #lobby')?.startsWith('"'));
+  await page.waitForFunction(() => localStorage.getItem('decury ann attached #lobby')?.includes('"isCopied":true'));
   isUpgraded = true;
   await Promise.all([page.waitForEvent('load'), sockets.at(-1).close()]);
   await Promise.all([button(page, 'Remove map.txt').waitFor(), page.getByText('Reply to bob').waitFor()]);

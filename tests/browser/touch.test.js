@@ -108,6 +108,7 @@ test('a linked phone sends a file and downloads it again, each with its progress
   await attach(phone, { name: 'song.bin', buffer });
   await hasProgress();
   await write(phone, 'text goes first');
+  await button(phone, 'Send now').tap();
   await says(phone, 'text goes first');
   await suitsFingers(phone);
   releaseUpload();
