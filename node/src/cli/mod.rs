@@ -82,6 +82,7 @@ node --help has all options, and !help has all commands.
 const ADVICE: &[Advice] = &[
     ("--port", "your own port goes in --bind IP:PORT, and a tracker's in --tracker HOST:PORT"),
     ("--order", "each group has its own order, as in --join vote:total"),
+    ("--join", "put it before the command, as in decury --join camp send camp hello"),
 ];
 
 const AFTER_HELP: &str = "\

@@ -47,6 +47,14 @@ fn invalid_arguments_exit_with_code_2_and_a_reason() {
 }
 
 #[test]
+fn a_group_to_join_behind_the_command_gets_its_place_named() {
+    let output =
+        crate::process::program("decury").args(["send", "--join", "camp", "camp", "hello"]).output().unwrap();
+    assert_eq!(output.status.code(), Some(2));
+    assert_one_line(&String::from_utf8(output.stderr).unwrap(), "put it before the command");
+}
+
+#[test]
 fn a_missing_name_without_a_terminal_is_an_error() {
     let (code, stderr) = outcome(&[]);
     assert_eq!(code, Some(2));
