@@ -6,7 +6,7 @@ use std::{env, fs, io};
 
 use super::compile::GLIBC;
 use super::tool::{run, works};
-use super::{DESCRIPTION, SUMMARY, VERSION, copy};
+use super::{DESCRIPTION, SUMMARY, VERSION, copy, copy_tree};
 use crate::generated;
 use crate::source_date::SOURCE_DATE;
 
@@ -64,10 +64,8 @@ pub(super) fn pack(architecture: &str, files: &Path, root: &Path, out: &Path) ->
     for (from, to) in COPIED {
         copy(&files.join(from), &root.join(to))?;
     }
-    for page in fs::read_dir(files.join("man"))? {
-        let page = page?;
-        copy(&page.path(), &root.join("usr/share/man/man1").join(page.file_name()))?;
-    }
+    copy_tree(&files.join("man"), &root.join("usr/share/man/man1"))?;
+    copy_tree(&files.join("docs"), &root.join("usr/share/doc/decury/docs"))?;
     // The project has no address of its own. Debian's tools take the packager's from this variable.
     let email = env::var("DEBEMAIL").unwrap_or_else(|_| "decury@localhost".to_owned());
     let maintainer = format!("Decury developers <{email}>");

@@ -103,6 +103,7 @@ pub(crate) fn build(only: Option<&str>) -> io::Result<()> {
         let stage = built.join(triple).join("stage");
         _ = fs::remove_dir_all(&stage);
         let files = gather(target, &compiled, &stage)?;
+        copy_tree(Path::new("docs"), &files.join("docs"))?;
         println!("{}", archive(target, &files, &out)?.display());
         match wheel::obstacle() {
             Some(why) => skip(format!("the wheel for {triple}"), why)?,
@@ -199,4 +200,18 @@ fn archive(target: Target, files: &Path, out: &Path) -> io::Result<PathBuf> {
 fn copy(from: &Path, to: &Path) -> io::Result<()> {
     to.parent().map_or(Ok(()), fs::create_dir_all)?;
     fs::copy(from, to).map(drop).map_err(|error| io::Error::other(format!("{}: {error}", from.display())))
+}
+
+/// Copies a directory with all that it contains.
+fn copy_tree(from: &Path, to: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(from)? {
+        let entry = entry?;
+        let to = to.join(entry.file_name());
+        if entry.file_type()?.is_dir() {
+            copy_tree(&entry.path(), &to)?;
+        } else {
+            copy(&entry.path(), &to)?;
+        }
+    }
+    Ok(())
 }
