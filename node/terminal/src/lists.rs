@@ -55,6 +55,7 @@ pub(super) fn members_listed(
             Reached::No if outside => return name,
             Reached::No => return format!("{name} (unreachable)"),
             Reached::Direct => "direct".to_owned(),
+            Reached::Via(relay) if model.me() == Some(relay) => "via your other computer".to_owned(),
             Reached::Via(relay) => format!("via {}", model.short_name(relay)),
             Reached::Relay => "over the tracker".to_owned(),
         };

@@ -108,6 +108,8 @@ pub enum GroupChange {
     NotCarriedOver,
     /// The user has left before the others confirmed it.
     LeftUnheard,
+    /// The user has entered a secret group again, after an absence.
+    Returned,
 }
 
 /// How far a message has come at one receiver. A later state replaces an earlier one.

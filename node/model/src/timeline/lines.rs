@@ -55,6 +55,9 @@ pub fn change(group: GroupName, change: GroupChange) -> Sentence {
         GroupChange::Entered { is_open: false } => {
             return sentence!("{group} is by invitation only; new members see recent messages");
         }
+        GroupChange::Returned => {
+            return sentence!("you are back in {group}, without what was written while you were out");
+        }
         GroupChange::LeftUnheard => Notice::LeftUnheard { group },
         GroupChange::NotCarriedOver => PeopleNotice::NotCarriedOver(group).into(),
         GroupChange::Admin(user) => PeopleNotice::Admin(group, user).into(),

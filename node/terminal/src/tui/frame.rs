@@ -334,6 +334,8 @@ impl App {
                 _ if since.is_some() => ('○', since.unwrap_or_default()),
                 _ if group.absent.contains(user) => ('○', "away".to_owned()),
                 Some(Route::Lost(_)) => ('○', "silent".to_owned()),
+                // The user's other computer passes the messages on, which is no detour to point out.
+                Some(&Route::Via(relay)) if state.model.me() == Some(relay) => ('●', String::new()),
                 Some(&Route::Via(relay)) => ('●', format!("via {}", state.name(relay))),
                 Some(Route::Tracker) => ('●', "relayed".to_owned()),
                 Some(Route::Direct) | None => ('●', String::new()),

@@ -163,6 +163,7 @@ export function reach(person, isDetailed) {
   if (route.kind === 'lost') return isDetailed && route.value ? t('away: {reason}', { reason: route.value }) : t('away');
   if (!isDetailed) return t('online');
   if (route.kind === 'tracker') return t('over the tracker');
+  if (route.kind === 'via' && route.value === me.user) return t('via your other computer');
   if (route.kind === 'via') return t('via {name}', { name: named(route.value) });
   if (rtt === null) return t('online');
   const digits = rtt < 10_000 ? 1 : 0;

@@ -354,10 +354,9 @@ impl Groups {
         // On a further computer, the line would stand below the whole conversation.
         if is_first && !core.devices.are_in(id) {
             core.note_used(group);
-            core.append(JournalRecord::Line {
-                group,
-                line: SystemLine::Change(GroupChange::Entered { is_open }),
-            });
+            let has_returned = core.absence_end(group).is_some();
+            let change = if has_returned { GroupChange::Returned } else { GroupChange::Entered { is_open } };
+            core.append(JournalRecord::Line { group, line: SystemLine::Change(change) });
         }
         core.compare_orders(intent.re, group, order, intent.order);
     }

@@ -5,6 +5,7 @@ use super::invitation::{accept, invite};
 use super::people::{ANN, BOB, CID, camp, come_back, stop};
 use super::program::BOT;
 use super::stories::{run, stored};
+use super::timeline::conversation;
 use super::world::{EPOCH, SessionWorld, address};
 use super::*;
 
@@ -50,6 +51,15 @@ fn the_members_may_still_fetch_from_him_what_they_could_before_he_left() {
         world.pass(10 * SECOND);
         assert_eq!(floors(&world, cid), before, "{is_restarted}");
     }
+}
+
+#[test]
+fn his_conversation_says_that_he_lacks_something() {
+    let mut world = camp();
+    leave_and_return(&mut world);
+    let lines = conversation(&mut world, CID);
+    let returns = lines.iter().filter(|line| line.ends_with("without what was written while you were out"));
+    assert_eq!(returns.count(), 1, "{lines:?}");
 }
 
 #[test]
