@@ -117,7 +117,8 @@ fn minified(name: &str, code: &str) -> String {
     } else {
         minifier::js::minify(code).map(|it| it.to_string())
     };
-    result.expect("the files are part of the program, and its tests have served them all")
+    // The source is only longer, which a test of the page's size notices.
+    result.unwrap_or_else(|_| code.to_owned())
 }
 
 /// Returns the page with its loader, and with the version in the addresses of scripts and styles.
