@@ -78,6 +78,7 @@ impl Release {
                 fs::copy(entry.path(), world.data(&name)).unwrap();
             }
         }
+        avoid_strangers(&world.data(name));
     }
 
     /// Unpacks an archive of data directories into the test's world.
@@ -96,6 +97,20 @@ impl Release {
         }
         world.start_in(directory, user, &arguments)
     }
+}
+
+/// Keeps a stored node from calling former peers at addresses where other tests listen, or the Decury of whoever runs them.
+///
+/// A node that answers there would introduce the stored nodes of different tests to each other.
+fn avoid_strangers(directory: &Path) {
+    // Opening would take in the log that a killed node has left. Those nodes have no such address.
+    if !directory.join("node.db").exists() || directory.join("node.db-wal").exists() {
+        return;
+    }
+    let store = rusqlite::Connection::open(directory.join("node.db")).unwrap();
+    let update =
+        "UPDATE met SET address = '127.0.0.1:9' WHERE address LIKE '127.0.0.1:%' OR address LIKE '%:7467'";
+    store.execute(update, []).unwrap();
 }
 
 /// Whether `new` has all that `old` has. Later versions may add fields.
