@@ -531,6 +531,7 @@ fn lists_and_notices_are_shown_one_item_a_line() {
         member("dan", Reached::Via(name("bob")), None),
         member("eve", Reached::No, None),
         member("gil", Reached::Relay, Some(Duration::from_millis(20))),
+        member("hal", Reached::Via(name("ann")), None),
     ];
     let group = name("lobby");
     let events = [
@@ -556,7 +557,7 @@ fn lists_and_notices_are_shown_one_item_a_line() {
          no groups yet; create one with !j lobby\n\
          groups (join one with !j GROUP):\n  #lobby (fifo, 2 of 10), open\n\
          in #lobby:\n  ann (you)\n  bob (direct, 0.3 ms)\n  cid (via bob, 1.2 ms)\n  dan (via bob)\n  \
-         eve (unreachable)\n  gil (over the tracker, 20.0 ms)\n\
+         eve (unreachable)\n  gil (over the tracker, 20.0 ms)\n  hal (via your other computer)\n\
          in #lobby:\n  fay\n\
          #lobby has no members\n\
          some earlier messages of #lobby may be missing\n\

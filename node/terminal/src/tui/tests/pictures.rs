@@ -87,6 +87,16 @@ fn side_panes_fold_away_as_the_window_shrinks() {
 }
 
 #[test]
+fn the_users_other_computer_is_no_detour() {
+    let mut stage = camp();
+    stage.scene.people[1].route = Some(Route::Via(user("ann")));
+    stage.resize(100, 20);
+    stage.settle();
+    stage.shows("via bob");
+    stage.lacks("via ann");
+}
+
+#[test]
 fn the_first_screen_says_how_to_begin() {
     let mut stage = Stage::new(None);
     stage.resize(80, 24);
