@@ -1,4 +1,4 @@
-# Checks each push and pull request: everything on Linux, and the quick tier of tests on the other systems.
+# Checks each push and pull request: everything on Linux, and the portable tests on the other systems.
 name: checks
 
 on:
@@ -37,3 +37,4 @@ jobs:
       - run: git config --global core.autocrlf false
       - uses: actions/checkout@v6
       - run: cargo test --locked --no-fail-fast
+      - run: cargo test --workspace --locked --no-fail-fast --lib --test scenarios --test tidy

@@ -1,4 +1,4 @@
-//! The screen without a terminal. `UPDATE_EXPECT=1 cargo test` writes the pictures in `screens/` again.
+//! The screen without a terminal. `UPDATE_EXPECT=1` writes the pictures in `screens/` again.
 
 mod calm;
 mod dropping;
